@@ -9,12 +9,13 @@ import java.util.Optional;
  * line feed, and the payload byte for byte.
  *
  * <pre>
- * {"topic":"orders","topicId":12,"group":"billing","segment":1,"offset":17,"deliveries":5,"why":"card refused"}
+ * {"topic":"orders","topicId":12,"group":"billing","groupId":13,"segment":1,"offset":17,"deliveries":5,"why":"card refused"}
  * </pre>
  *
  * @param topic where it came from
  * @param topicId tells this topic from a later one of the same name
  * @param group the group whose workers could not finish it
+ * @param groupId tells this group from a later one of the same name; 0 if the letter has none
  * @param segment with {@code offset} its place in the topic
  * @param deliveries how often it was delivered
  * @param why what the last worker said, or that its time was up
@@ -23,6 +24,7 @@ public record DeadLetter(
         String topic,
         long topicId,
         String group,
+        long groupId,
         int segment,
         long offset,
         int deliveries,
@@ -36,6 +38,7 @@ public record DeadLetter(
                         .put("topic", topic)
                         .put("topicId", topicId)
                         .put("group", group)
+                        .put("groupId", groupId)
                         .put("segment", segment)
                         .put("offset", offset)
                         .put("deliveries", deliveries)
@@ -56,6 +59,7 @@ public record DeadLetter(
                             head.getString("topic", ""),
                             head.getLong("topicId", 0L),
                             head.getString("group", ""),
+                            head.getLong("groupId", 0L),
                             head.getInteger("segment", 0),
                             head.getLong("offset", 0L),
                             head.getInteger("deliveries", 0),

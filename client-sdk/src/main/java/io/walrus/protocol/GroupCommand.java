@@ -55,6 +55,11 @@ public sealed interface GroupCommand extends Command.OnGroup {
             Range.offset(offset);
             Range.deliveries(maxDeliveries);
             TopicName.check(deadLetters);
+            if (deadLetters.equals(topic) || deadLetters.matches("__group\\.\\d+\\..+")) {
+                throw new IllegalArgumentException(
+                        "dead letters cannot go to the source topic or to the state of a group; came: "
+                                + deadLetters);
+            }
         }
 
         @Override
@@ -152,6 +157,13 @@ public sealed interface GroupCommand extends Command.OnGroup {
      */
     record GiveBack(String topic, String group, int delayMillis, List<Receipt> receipts)
             implements OfReceipts {
+
+        /**
+         * The reason for an entry that no handler saw: this delivery does not count towards the
+         * limit.
+         */
+        public static final String UNHANDLED = "(unhandled)";
+
         public GiveBack {
             TopicName.check(topic);
             checkName(group);

@@ -206,10 +206,12 @@ class RoundTripTest {
                 Combinators.combine(name(), group, millis, receipts).as(GroupCommand.GiveBack::new),
                 Combinators.combine(name(), group, millis, receipts).as(GroupCommand.Extend::new),
                 Combinators.combine(name(), group, name(), millis)
+                        .filter((topic, set, dead, n) -> !dead.equals(topic))
                         .as(
                                 (topic, set, dead, n) ->
                                         new GroupCommand.Set(topic, set, n, n, n, dead)),
                 Combinators.combine(name(), group, name(), millis)
+                        .filter((topic, set, dead, n) -> !dead.equals(topic))
                         .as(
                                 (topic, set, dead, n) ->
                                         new GroupCommand.SetByKey(

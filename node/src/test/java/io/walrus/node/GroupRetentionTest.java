@@ -85,4 +85,23 @@ final class GroupRetentionTest {
             }
         }
     }
+
+    @Test
+    void groupCountsTheEntriesThatRetentionRemovedBeforeItTookThem() {
+        try (NodeFixture node = start();
+                RawClient client = node.connect()) {
+            client.ask("REGISTER orders");
+            client.ask("GROUPSET orders billing 1 0 0 dead");
+            put(client, "a", "b", "c", "d");
+            assertThat(take(client)).endsWith("a");
+            client.ask("KEEP orders entries=1");
+            await().until(() -> state(client, "orders").getInteger("first_segment") == 4);
+
+            assertThat(client.ask("GROUP orders billing")).contains("\"missed\":2,");
+            assertThat(take(client)).endsWith("d");
+            assertThat(client.ask("GROUP orders billing")).contains("\"missed\":2,");
+            client.ask("GROUPSET orders later 1 0 0 dead");
+            assertThat(client.ask("GROUP orders later")).contains("\"missed\":0,");
+        }
+    }
 }

@@ -143,6 +143,56 @@ class GroupWireTest {
         assertThat(textOf(take(9, LONG))).containsExactly("a", "c");
     }
 
+    @Test
+    void deadLettersGoNeitherToTheSourceNorToTheStateOfAGroup() {
+        assertThat(wire.ask("GROUPSET orders audit 1 0 2 orders")).startsWith("ERR BAD_REQUEST ");
+        assertThat(wire.ask("GROUPKEY orders audit 1 0 2 __group.1.x"))
+                .startsWith("ERR BAD_REQUEST ");
+        assertThat(wire.ask("GROUPS orders")).isEqualTo("[\"billing\"]");
+    }
+
+    @Test
+    void newDeadLetterTopicGetsTheReplicasOfTheSource() {
+        assertThat(wire.ask("REPLICAS orders 5")).isEqualTo("OK");
+        put("a");
+        giveBack(take(1, LONG), 0);
+        giveBack(take(1, LONG), 0);
+
+        await().until(() -> state().getLong("dead_letters") == 1);
+        assertThat(node.node().view().topic("orders.dead").orElseThrow().replicas()).isEqualTo(5);
+    }
+
+    @Test
+    void entryComesAgainOnlyAfterItsDelay() {
+        put("a", "b");
+        List<Buffer> taken = take(2, LONG);
+        giveBack(taken.subList(0, 1), LONG);
+        giveBack(taken.subList(1, 2), 50);
+
+        assertThat(
+                        textOf(
+                                taken(
+                                        new GroupCommand.Take(
+                                                "orders", "billing", 9, 1_000, LONG, 60_000))))
+                .containsExactly("b");
+        assertThat(state().getLong("waiting")).isOne();
+    }
+
+    @Test
+    void unhandledDeliveryDoesNotCountAndItsRepeatChangesNothing() {
+        put("a");
+        Receipt first = receipts(take(1, LONG)).get(0).because(GroupCommand.GiveBack.UNHANDLED);
+        var unhandled = new GroupCommand.GiveBack("orders", "billing", 0, List.of(first));
+        assertThat(ask(unhandled)).isEqualTo(Reply.ok());
+        assertThat(ask(unhandled)).isEqualTo(Reply.ok());
+        List<Buffer> second = take(1, LONG);
+        assertThat(ask(unhandled)).isInstanceOf(Reply.Entries.class);
+
+        giveBack(second, 0);
+        giveBack(take(1, LONG), 0);
+        await().until(() -> state().getLong("dead_letters") == 1);
+    }
+
     private void put(String... payloads) {
         for (String payload : payloads) {
             NodeFixture.await(client.put("orders", Buffer.buffer(payload)));

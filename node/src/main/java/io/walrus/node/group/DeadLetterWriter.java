@@ -19,14 +19,14 @@ final class DeadLetterWriter {
 
     private final GroupOfTopic group;
     private final StoredState store;
-    private final PlaceReader places;
+    private final PendingReader places;
     private final DeadLetters letters;
     private final LongSupplier clockMillis;
 
     DeadLetterWriter(
             GroupOfTopic group,
             StoredState store,
-            PlaceReader places,
+            PendingReader places,
             DeadLetters letters,
             LongSupplier clockMillis) {
         this.group = group;
@@ -55,7 +55,7 @@ final class DeadLetterWriter {
                 .thenCompose(
                         found ->
                                 letters.append(topicOfLetters(), lettersOf(found, causes))
-                                        .thenAccept(stored -> remove(found)))
+                                        .thenAccept(stored -> remove(found, own)))
                 .whenComplete((done, failure) -> release(given, own));
     }
 
@@ -97,6 +97,7 @@ final class DeadLetterWriter {
                         group.topic().name(),
                         group.topic().id(),
                         group.name(),
+                        group.id(),
                         PackedPlace.segment(entry.place()),
                         PackedPlace.offset(entry.place()),
                         cause.deliveries(),
@@ -105,14 +106,23 @@ final class DeadLetterWriter {
                 .write();
     }
 
-    private void remove(List<PlacedEntry> moved) {
+    /** False if the entry was gone when its letter was written. */
+    static boolean hasPayload(DeadLetter letter) {
+        return letter.payload().length() > 0 || !letter.why().startsWith(GONE);
+    }
+
+    /** Leaves an entry whose claim has ended: a redrive may have found its letter already. */
+    private void remove(List<PlacedEntry> moved, long own) {
         long now = clockMillis.getAsLong();
         store.with(
                 state ->
                         store.change(
                                 Kind.BURY,
                                 state.isByKey() ? now : 0,
-                                moved.stream().mapToLong(PlacedEntry::place).toArray()));
+                                moved.stream()
+                                        .mapToLong(PlacedEntry::place)
+                                        .filter(place -> state.isClaimed(place, own))
+                                        .toArray()));
     }
 
     /** What could not be read or written is tried again soon. */

@@ -1,7 +1,9 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.StoredTopic;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** The topics of dead letters, as a group uses them. */
@@ -10,6 +12,8 @@ interface DeadLetters {
     /** Appends to a topic, which is created if it does not exist; completes when all are stored. */
     CompletionStage<Void> append(String topic, List<Buffer> letters);
 
-    /** The entries of a topic; none if it does not exist. */
-    EntrySource of(String topic);
+    /** The topic that has this name now. */
+    Optional<StoredTopic> find(String topic);
+
+    EntrySource of(StoredTopic topic);
 }

@@ -6,7 +6,8 @@ import java.util.Arrays;
  * One change of a group's state, as it is stored.
  *
  * @param dueMillis when the entries come again, or if they are gone, those that waited for them; by
- *     the coordinator's wall clock, and 0 where that has no meaning
+ *     the coordinator's wall clock, and 0 where that has no meaning. {@code SKIP} and {@code
+ *     EXEMPT} have a count here
  * @param places packed as {@link PackedPlace} does
  * @param keys of new entries, as {@link EntryKey} has them; empty if none has one
  */
@@ -39,10 +40,12 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
         BURY,
         /** Back from there, as if they had never been delivered. */
         REVIVE,
-        /** The place behind the last dead letter that was sent back, in the dead letters' topic. */
+        /** Only in old logs: see {@link GroupState#redriven}. */
         REDRIVEN,
-        /** The first entry that is still there; what lies before it and was never taken is gone. */
-        SKIP
+        /** The group continues at this place, and has missed so many entries before it. */
+        SKIP,
+        /** So many more of their deliveries do not count towards the limit. */
+        EXEMPT
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -9,9 +10,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Carries out the requests about one group, as long as this node leads the open segment of the
@@ -28,6 +31,7 @@ final class GroupCoordinator {
 
     private final GroupOfTopic group;
     private final StoredState store;
+    private final Supplier<Optional<TopicMetadata>> topic;
     private final LongSupplier clockMillis;
     private final ReadAhead ahead;
     private final DeadLetterWriter letters;
@@ -35,21 +39,24 @@ final class GroupCoordinator {
     private final Redrive redrive;
 
     /**
+     * @param topic the one whose entries are shared, as the view has it
      * @param clockMillis a wall clock
      */
     GroupCoordinator(
             GroupOfTopic group,
             StoredState store,
+            Supplier<Optional<TopicMetadata>> topic,
             EntrySource entries,
             DeadLetters deadLetters,
             LongSupplier clockMillis) {
         this.group = group;
         this.store = store;
+        this.topic = topic;
         this.clockMillis = clockMillis;
         this.ahead = new ReadAhead(entries, () -> store.with(GroupState::isByKey));
-        var places = new PlaceReader(entries);
+        var places = new PendingReader(store, entries, deadLetters);
         this.letters = new DeadLetterWriter(group, store, places, deadLetters, clockMillis);
-        this.takes = new TakeQueue(store, places, ahead, letters, clockMillis);
+        this.takes = new TakeQueue(store, places, topic, ahead, letters, clockMillis);
         this.redrive = new Redrive(group, store, deadLetters, clockMillis);
     }
 
@@ -92,9 +99,11 @@ final class GroupCoordinator {
 
     private CompletionStage<Void> set(GroupCommand.OfSettings set) {
         GroupCommand.Set asked = set.settings();
+        // A new group has not missed what retention removed before.
+        long beginning = topic.get().map(known -> PackedPlace.of(known.beginning())).orElse(0L);
         return store.set(
                 new GroupSettings(asked.maxDeliveries(), asked.deadLetters()),
-                PackedPlace.of(asked.segment(), asked.offset()),
+                Math.max(beginning, PackedPlace.of(asked.segment(), asked.offset())),
                 set instanceof GroupCommand.SetByKey);
     }
 
@@ -131,6 +140,7 @@ final class GroupCoordinator {
                         state -> {
                             claim[0] = state.newClaim();
                             long[] given = held(state, notReturned(state, receipts), late);
+                            store.change(Kind.EXEMPT, 1, unhandled(state, receipts));
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
                             for (long place : given) {
                                 if (state.isExhausted(place)) {
@@ -143,6 +153,15 @@ final class GroupCoordinator {
         receipts.forEach(receipt -> exhausted.replace(placeOf(receipt), receipt.why()));
         letters.bury(List.copyOf(exhausted.keySet()), claim[0], exhausted);
         return stored.thenApply(done -> late);
+    }
+
+    private static long[] unhandled(GroupState state, List<Receipt> receipts) {
+        return receipts.stream()
+                .filter(receipt -> receipt.why().equals(GroupCommand.GiveBack.UNHANDLED))
+                .filter(receipt -> state.isHeld(placeOf(receipt), receipt.deliveries()))
+                .mapToLong(GroupCoordinator::placeOf)
+                .distinct()
+                .toArray();
     }
 
     /** Without what the same delivery has given back already: this is a repeat. */

@@ -1,7 +1,9 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.StoredTopic;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 
 /**
@@ -9,15 +11,18 @@ import java.util.List;
  * VarBytes}.
  *
  * <pre>
- *  1  snapshot   settings, next, buried, revived, redriven, count of pending entries; 1 if in order by key
+ *  1  snapshot   settings, next, buried, revived, redriven, count of pending entries; 1 if in order by key, else 0;
+ *                count of further records (3 and 5) that belong to it. Trailing zeros of these two are left out
  *  2  pending    count, and for each: place - the one before, due - the one before, deliveries and who has it;
  *                in order by key also the key
  *  3  change     kind, due, count, and for each: place - the one before; then the keys, if there are any
  *  4  settings   maxDeliveries, deadLetters
+ *  5  letters    topic, its id, where the next redrive starts; then for each: place of the entry, place of its letter
  * </pre>
  *
- * <p>Each segment of the topic begins with a snapshot and as many pending entries as it announces.
- * So the newest segment in which these are complete is all that has to be read.
+ * <p>Each segment of the topic begins with a snapshot and as many pending entries and further
+ * records as it announces. So the newest segment in which these are complete is all that has to be
+ * read.
  */
 final class GroupRecords {
 
@@ -25,6 +30,7 @@ final class GroupRecords {
     static final int PENDING = 2;
     static final int CHANGE = 3;
     static final int SETTINGS = 4;
+    static final int LETTERS = 5;
 
     /** Of {@link #PENDING} in one record, which has 230 KB at most then. */
     private static final int PENDING_MAX = 8_000;
@@ -78,6 +84,29 @@ final class GroupRecords {
         return new GroupSettings((int) in.number(), in.text());
     }
 
+    static Buffer of(RedrivenLetters.Batch batch) {
+        Buffer out = Buffer.buffer().appendByte((byte) LETTERS);
+        VarBytes.appendText(out, batch.topic().name());
+        VarBytes.append(out, batch.topic().id());
+        VarBytes.append(out, batch.next());
+        batch.letters()
+                .forEach(
+                        (entry, letter) -> {
+                            VarBytes.append(out, entry);
+                            VarBytes.append(out, letter);
+                        });
+        return out;
+    }
+
+    static RedrivenLetters.Batch letters(VarBytes.Reader in) {
+        var topic = new StoredTopic(in.text(), in.number());
+        var batch = new RedrivenLetters.Batch(topic, in.number(), new HashMap<>());
+        while (!in.isAtEnd()) {
+            batch.letters().put(in.number(), in.number());
+        }
+        return batch;
+    }
+
     static List<Buffer> snapshot(GroupState state) {
         var records = new ArrayList<Buffer>();
         Buffer head = Buffer.buffer().appendByte((byte) SNAPSHOT);
@@ -87,13 +116,33 @@ final class GroupRecords {
         VarBytes.append(head, state.revived());
         VarBytes.append(head, state.redriven());
         VarBytes.append(head, state.pending().size());
-        if (state.isByKey()) {
-            VarBytes.append(head, 1);
+        List<Buffer> further = further(state);
+        if (state.isByKey() || !further.isEmpty()) {
+            VarBytes.append(head, state.isByKey() ? 1 : 0);
+        }
+        if (!further.isEmpty()) {
+            VarBytes.append(head, further.size());
         }
         records.add(head);
         var rows = new PendingWriter(records, state.pending());
         state.pending().forEach(rows);
+        records.addAll(further);
         return records;
+    }
+
+    private static List<Buffer> further(GroupState state) {
+        var records = new ArrayList<Buffer>();
+        if (state.missed() > 0) {
+            records.add(of(GroupChange.Kind.SKIP, state.missed(), state.next()));
+        }
+        state.exempt()
+                .forEach((place, count) -> records.add(of(GroupChange.Kind.EXEMPT, count, place)));
+        state.letters().batches().forEach(batch -> records.add(of(batch)));
+        return records;
+    }
+
+    private static Buffer of(GroupChange.Kind kind, long count, long place) {
+        return of(new GroupChange(kind, count, new long[] {place}));
     }
 
     /** Puts the pending entries into records of {@value #PENDING_MAX}. */

@@ -13,14 +13,19 @@ final class GroupReplay {
 
     private GroupState state;
     private long missing;
+    private long missingRecords;
 
     void add(Buffer record) {
         var in = new VarBytes.Reader(record);
+        if (missing == 0 && missingRecords > 0) {
+            missingRecords--;
+        }
         switch (in.next()) {
             case GroupRecords.SNAPSHOT -> begin(in);
             case GroupRecords.PENDING -> addPending(in);
             case GroupRecords.CHANGE -> state.apply(GroupRecords.change(in));
             case GroupRecords.SETTINGS -> state.set(GroupRecords.settings(in));
+            case GroupRecords.LETTERS -> state.letters().add(GroupRecords.letters(in));
             default ->
                     throw new IllegalStateException(
                             "the state of a group has a record of kind %d, which this release does not know; start the node with a later one"
@@ -36,6 +41,7 @@ final class GroupReplay {
         long redriven = in.number();
         missing = in.number();
         boolean isByKey = !in.isAtEnd() && in.number() == 1;
+        missingRecords = in.isAtEnd() ? 0 : in.number();
         state =
                 new GroupState(
                         settings, next, buried, revived, redriven, new PendingEntries(isByKey));
@@ -57,6 +63,6 @@ final class GroupReplay {
 
     /** The state; empty if the snapshot is not complete. */
     Optional<GroupState> state() {
-        return missing == 0 ? Optional.ofNullable(state) : Optional.empty();
+        return missing == 0 && missingRecords == 0 ? Optional.ofNullable(state) : Optional.empty();
     }
 }

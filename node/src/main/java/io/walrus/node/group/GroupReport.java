@@ -12,6 +12,7 @@ import io.walrus.protocol.Reply;
  * @param overdue entries whose worker's time is up
  * @param redelivered entries not done that were delivered more than once
  * @param deadLetters entries that became dead letters and were not sent back
+ * @param missed entries that retention removed before a worker took them
  * @param oldestMillis the age of the oldest entry that is not done; 0 if there is none
  * @param segment with {@code offset} the place of the first entry that is not done
  * @param byKey whether an entry comes after those before it with the same key
@@ -25,6 +26,7 @@ public record GroupReport(
         long overdue,
         long redelivered,
         long deadLetters,
+        long missed,
         long oldestMillis,
         int segment,
         long offset,
@@ -47,6 +49,7 @@ public record GroupReport(
                 .put("overdue", overdue)
                 .put("redelivered", redelivered)
                 .put("dead_letters", deadLetters)
+                .put("missed", missed)
                 .put("oldest_millis", oldestMillis)
                 .put("segment", segment)
                 .put("offset", offset)

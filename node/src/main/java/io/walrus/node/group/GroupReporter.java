@@ -39,6 +39,7 @@ final class GroupReporter {
         GroupSettings settings = coordinator.store().with(GroupState::settings);
         CursorPosition next = PackedPlace.position(coordinator.store().with(GroupState::next));
         CursorPosition first = PackedPlace.position(counts.first());
+        long missed = coordinator.store().with(state -> missed(state, topic));
         return entriesFrom(topic, next)
                 .thenCombine(
                         age(topic, first),
@@ -54,12 +55,17 @@ final class GroupReporter {
                                         counts.overdue(),
                                         counts.redelivered(),
                                         counts.deadLetters(),
+                                        missed,
                                         age,
                                         first.segment(),
                                         first.offset(),
                                         settings.maxDeliveries(),
                                         settings.deadLetters(),
                                         coordinator.store().with(GroupState::isByKey)));
+    }
+
+    private static long missed(GroupState state, TopicMetadata topic) {
+        return state.missed() + topic.missedFrom(PackedPlace.position(state.next()));
     }
 
     private CompletionStage<Long> entriesFrom(TopicMetadata topic, CursorPosition next) {

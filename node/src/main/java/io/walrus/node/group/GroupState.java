@@ -1,6 +1,8 @@
 package io.walrus.node.group;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * What a group knows about the entries of its topic. No I/O, no clock, no threads.
@@ -9,8 +11,8 @@ import java.util.Arrays;
  * memory ({@link PendingEntries}), however many are done and in whatever order. Once {@value
  * #PENDING_MAX} are pending, no new ones are given out until some are done.
  *
- * <p>A change takes effect by {@link #apply} alone, so that the same changes lead to the same state
- * when they are read back.
+ * <p>A change takes effect by {@link #apply} or {@link RedrivenLetters#add} alone, so that the same
+ * changes lead to the same state when they are read back.
  */
 final class GroupState {
 
@@ -23,15 +25,21 @@ final class GroupState {
      */
     static final int BLOCKED_MAX = 1_000_000;
 
+    /** Limits the entries with exempt deliveries, which take about 70 bytes more. */
+    private static final int EXEMPT_MAX = 100_000;
+
     /** Later than any time, so that a claim can stand in its place. */
     private static final long CLAIMS = Long.MAX_VALUE / 2;
 
     private final PendingEntries pending;
+    private final RedrivenLetters letters = new RedrivenLetters();
+    private final Map<Long, Integer> exempt = new HashMap<>();
     private GroupSettings settings;
     private long next;
     private long buried;
     private long revived;
     private long redriven;
+    private long missed;
     private long lastClaim = CLAIMS;
 
     /**
@@ -54,7 +62,7 @@ final class GroupState {
         this.settings = settings;
         this.next = next;
         this.buried = buried;
-        this.revived = revived;
+        this.revived = Math.min(buried, revived);
         this.redriven = redriven;
         this.pending = pending;
     }
@@ -73,7 +81,7 @@ final class GroupState {
                 pending.put(place, key, dueMillis, times, isDelivered);
                 next = Math.max(next, place + 1);
             }
-            case ACKNOWLEDGE -> pending.remove(place, dueMillis);
+            case ACKNOWLEDGE -> remove(place, dueMillis);
             case GIVE_BACK -> {
                 if (pending.contains(place)) {
                     pending.put(place, dueMillis, pending.deliveries(place), false);
@@ -84,14 +92,30 @@ final class GroupState {
                     pending.setDue(place, dueMillis);
                 }
             }
-            case BURY -> buried += pending.remove(place, dueMillis) ? 1 : 0;
+            case BURY -> buried += remove(place, dueMillis) ? 1 : 0;
             case REVIVE -> {
-                revived += pending.contains(place) ? 0 : 1;
+                // An entry may have two letters.
+                revived = Math.min(buried, revived + (pending.contains(place) ? 0 : 1));
+                exempt.remove(place);
                 pending.put(place, key, dueMillis, 0, false);
             }
             case REDRIVEN -> redriven = place;
-            case SKIP -> next = Math.max(next, place);
+            case SKIP -> {
+                next = Math.max(next, place);
+                missed += dueMillis;
+            }
+            case EXEMPT -> {
+                if (exempt.size() < EXEMPT_MAX) {
+                    exempt.merge(place, (int) dueMillis, Integer::sum);
+                }
+            }
         }
+    }
+
+    private boolean remove(long place, long nextMillis) {
+        letters.remove(place);
+        exempt.remove(place);
+        return pending.remove(place, nextMillis);
     }
 
     /** Another topic of dead letters has its own end. */
@@ -109,7 +133,24 @@ final class GroupState {
         return next;
     }
 
-    /** The packed place behind the last dead letter that was sent back; 0: none was. */
+    /** Entries before {@link #next} that retention removed before a worker took them. */
+    long missed() {
+        return missed;
+    }
+
+    /**
+     * How many deliveries of a pending entry reached no handler. The count of deliveries includes
+     * them, since it tells one worker's receipt from the next one's.
+     */
+    Map<Long, Integer> exempt() {
+        return exempt;
+    }
+
+    RedrivenLetters letters() {
+        return letters;
+    }
+
+    /** Old letters, which have no group id, were sent back up to this packed place. */
     long redriven() {
         return redriven;
     }
@@ -201,7 +242,7 @@ final class GroupState {
 
     /** Whether the entry was delivered as often as it may be. */
     boolean isExhausted(long place) {
-        return settings.isExhausted(pending.deliveries(place));
+        return settings.isExhausted(pending.deliveries(place) - exempt.getOrDefault(place, 0));
     }
 
     /** Whether some worker may have had the entry, and nobody has finished it. */

@@ -134,10 +134,11 @@ public final class Groups {
                             log.flush();
                             log.stored().thenRun(() -> removeBefore(own));
                             return new GroupCoordinator(
-                                    new GroupOfTopic(topic, name),
+                                    new GroupOfTopic(topic, name, own.id()),
                                     store,
+                                    () -> metadata.view().topic(topic.name()),
                                     node.entries(topic),
-                                    new NodeDeadLetters(node, metadata),
+                                    new NodeDeadLetters(node, metadata, topic.name()),
                                     clockMillis);
                         });
     }

@@ -1,10 +1,10 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
@@ -20,10 +20,12 @@ final class NodeDeadLetters implements DeadLetters {
 
     private final Groups.Node node;
     private final MetadataService metadata;
+    private final String source;
 
-    NodeDeadLetters(Groups.Node node, MetadataService metadata) {
+    NodeDeadLetters(Groups.Node node, MetadataService metadata, String source) {
         this.node = node;
         this.metadata = metadata;
+        this.source = source;
     }
 
     @Override
@@ -42,22 +44,28 @@ final class NodeDeadLetters implements DeadLetters {
                 .thenAccept(NodeDeadLetters::requireStored);
     }
 
-    private CompletionStage<Void> created(String topic) {
-        var created = new CompletableFuture<Void>();
-        if (metadata.view().topic(topic).isPresent()) {
-            created.complete(null);
-        } else {
-            node.register(
-                    topic,
-                    reply -> {
-                        if (reply instanceof Reply.Err refused) {
-                            created.completeExceptionally(new RefusedException(refused));
-                        } else {
-                            created.complete(null);
-                        }
-                    });
+    private CompletionStage<?> created(String topic) {
+        if (find(topic).isPresent()) {
+            return CompletableFuture.completedStage(null);
         }
-        return created;
+        var registered = new CompletableFuture<Reply>();
+        node.register(topic, registered::complete);
+        return registered.thenCompose(
+                reply -> {
+                    if (reply instanceof Reply.Err refused) {
+                        throw new RefusedException(refused);
+                    }
+                    return copyReplicas(find(topic).orElseThrow());
+                });
+    }
+
+    /** A letter may become the only copy of an entry, so it needs as many replicas. */
+    private CompletionStage<?> copyReplicas(StoredTopic topic) {
+        int replicas = metadata.view().topic(source).map(TopicMetadata::replicas).orElse(0);
+        return replicas == 0
+                ? CompletableFuture.completedStage(null)
+                : metadata.propose(
+                        new MetadataCommand.SetReplicas(topic.name(), topic.id(), replicas));
     }
 
     private static void requireStored(AppendResult result) {
@@ -67,11 +75,12 @@ final class NodeDeadLetters implements DeadLetters {
     }
 
     @Override
-    public EntrySource of(String topic) {
-        Optional<TopicMetadata> known = metadata.view().topic(topic);
-        return known.isPresent()
-                ? node.entries(StoredTopic.of(known.get()))
-                : (from, entriesMax, bytesMax) ->
-                        CompletableFuture.completedStage(new ReadResult(from, List.of()));
+    public Optional<StoredTopic> find(String topic) {
+        return metadata.view().topic(topic).map(StoredTopic::of);
+    }
+
+    @Override
+    public EntrySource of(StoredTopic topic) {
+        return node.entries(topic);
     }
 }

@@ -1,12 +1,14 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.DeadLetter;
-import io.walrus.metadata.CursorPosition;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -19,6 +21,9 @@ final class Redrive {
 
     private static final int LETTERS_MAX = 2_000;
     private static final int BYTES_MAX = 4 << 20;
+
+    /** Limits the pending entries with a letter, whose place takes about 90 bytes. */
+    private static final int REDRIVEN_MAX = 1_000_000;
 
     private final GroupOfTopic group;
     private final StoredState store;
@@ -34,50 +39,86 @@ final class Redrive {
 
     /** Sends back the next ones; completes with how many, 0 if there are no more. */
     CompletionStage<Integer> run() {
-        long from = store.with(GroupState::redriven);
-        CursorPosition start = from == 0 ? CursorPosition.START : PackedPlace.position(from);
-        return letters.of(store.with(state -> state.settings().deadLetters()))
-                .read(start, LETTERS_MAX, BYTES_MAX)
-                .thenCompose(
-                        found ->
-                                found.entries().isEmpty()
-                                        ? CompletableFuture.completedStage(0)
-                                        : revive(found));
+        return letters.find(store.with(state -> state.settings().deadLetters()))
+                .map(this::run)
+                .orElseGet(() -> CompletableFuture.completedStage(0));
     }
 
-    /** Letters of other groups in the same topic are stepped over. */
-    private CompletionStage<Integer> revive(ReadResult found) {
-        List<DeadLetter> own = ownOf(found.entries());
-        return store.with(
-                        state -> {
-                            store.change(revival(own, state.isByKey()));
-                            return store.change(Kind.REDRIVEN, 0, PackedPlace.of(found.next()));
-                        })
+    private CompletionStage<Integer> run(StoredTopic topic) {
+        long from = store.with(state -> state.letters().next(topic));
+        return letters.of(topic)
+                .read(PackedPlace.position(from), LETTERS_MAX, BYTES_MAX)
                 .thenCompose(
-                        stored ->
-                                own.isEmpty()
-                                        ? run()
-                                        : CompletableFuture.completedStage(own.size()));
+                        found -> {
+                            if (found.entries().isEmpty()) {
+                                return CompletableFuture.completedStage(0);
+                            }
+                            Map<Long, DeadLetter> own = ownOf(found);
+                            long next = PackedPlace.of(found.next());
+                            return store.with(state -> revive(state, topic, own, next))
+                                    .thenCompose(this::orNext);
+                        });
+    }
+
+    private CompletionStage<Integer> orNext(int count) {
+        return count == 0 ? run() : CompletableFuture.completedStage(count);
+    }
+
+    private CompletionStage<Integer> revive(
+            GroupState state, StoredTopic topic, Map<Long, DeadLetter> own, long next) {
+        if (state.letters().size() >= REDRIVEN_MAX) {
+            throw new RefusedException(
+                    ErrorCode.AT_LIMIT,
+                    "%d redriven entries are not done yet; let the workers finish some, then try again"
+                            .formatted(state.letters().size()));
+        }
+        // Another redrive may have passed these letters since they were read.
+        long from = state.letters().next(topic);
+        var places = new LinkedHashMap<Long, Long>();
+        own.forEach(
+                (at, letter) -> {
+                    if (at >= from
+                            && placeOf(letter) < state.next()
+                            && (letter.groupId() != 0 || mayBeDead(state, at, letter))) {
+                        places.putIfAbsent(placeOf(letter), at);
+                    }
+                });
+        store.change(revival(places.values().stream().map(own::get).toList(), state.isByKey()));
+        return store.add(new RedrivenLetters.Batch(topic, Math.max(from, next), places))
+                .thenApply(stored -> places.size());
+    }
+
+    /** An old letter has no group id, so it may be that of a deleted group. */
+    private static boolean mayBeDead(GroupState state, long at, DeadLetter letter) {
+        return at >= state.redriven() && state.buried() > state.revived();
     }
 
     private GroupChange revival(List<DeadLetter> own, boolean isByKey) {
         return new GroupChange(
                 Kind.REVIVE,
                 clockMillis.getAsLong(),
-                own.stream()
-                        .mapToLong(letter -> PackedPlace.of(letter.segment(), letter.offset()))
-                        .toArray(),
+                own.stream().mapToLong(Redrive::placeOf).toArray(),
                 isByKey
                         ? own.stream().mapToInt(letter -> EntryKey.of(letter.payload())).toArray()
                         : new int[0]);
     }
 
-    private List<DeadLetter> ownOf(List<Buffer> entries) {
-        return entries.stream()
-                .map(DeadLetter::read)
-                .flatMap(Optional::stream)
-                .filter(letter -> letter.topicId() == group.topic().id())
-                .filter(letter -> letter.group().equals(group.name()))
-                .toList();
+    /** The letters of this group that have their payload, by their places. */
+    private Map<Long, DeadLetter> ownOf(ReadResult found) {
+        var own = new LinkedHashMap<Long, DeadLetter>();
+        for (int i = 0; i < found.entries().size(); i++) {
+            long at = PackedPlace.of(found.from()) + i;
+            DeadLetter.read(found.entries().get(i))
+                    .filter(letter -> letter.topicId() == group.topic().id())
+                    .filter(letter -> letter.group().equals(group.name()))
+                    .filter(letter -> letter.groupId() == group.id() || letter.groupId() == 0)
+                    .filter(DeadLetterWriter::hasPayload)
+                    .ifPresent(letter -> own.put(at, letter));
+        }
+        return own;
+    }
+
+    private static long placeOf(DeadLetter letter) {
+        return PackedPlace.of(letter.segment(), letter.offset());
     }
 }

@@ -73,6 +73,12 @@ final class StoredState {
         return log.add(GroupRecords.of(change));
     }
 
+    /** Likewise for letters that were sent back. */
+    CompletionStage<Void> add(RedrivenLetters.Batch batch) {
+        state.letters().add(batch);
+        return log.add(GroupRecords.of(batch));
+    }
+
     /**
      * Creates the group, or changes its settings.
      *

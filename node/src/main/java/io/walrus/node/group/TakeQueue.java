@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
@@ -12,12 +13,14 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -50,7 +53,8 @@ final class TakeQueue {
     private record Found(List<PlacedEntry> due, List<PlacedEntry> fresh) {}
 
     private final StoredState store;
-    private final PlaceReader places;
+    private final PendingReader places;
+    private final Supplier<Optional<TopicMetadata>> topic;
     private final ReadAhead ahead;
     private final DeadLetterWriter letters;
     private final LongSupplier clockMillis;
@@ -59,12 +63,14 @@ final class TakeQueue {
 
     TakeQueue(
             StoredState store,
-            PlaceReader places,
+            PendingReader places,
+            Supplier<Optional<TopicMetadata>> topic,
             ReadAhead ahead,
             DeadLetterWriter letters,
             LongSupplier clockMillis) {
         this.store = store;
         this.places = places;
+        this.topic = topic;
         this.ahead = ahead;
         this.letters = letters;
         this.clockMillis = clockMillis;
@@ -175,14 +181,19 @@ final class TakeQueue {
         if (room == 0) {
             return CompletableFuture.completedFuture(new Found(due, List.of()));
         }
-        return ahead.read(store.with(GroupState::next), room)
+        long next = store.with(GroupState::next);
+        return ahead.read(next, room)
                 .handle(
                         (fresh, failure) -> {
                             if (failure == null) {
+                                if (!fresh.isEmpty() && fresh.get(0).place() != next) {
+                                    skip(next, fresh.get(0).place());
+                                }
                                 return CompletableFuture.completedStage(new Found(due, fresh));
                             }
                             if (Refusals.of(failure).code() == ErrorCode.GONE) {
-                                skipSegment();
+                                // No node has the segment any more.
+                                skip(next, PackedPlace.of(PackedPlace.segment(next) + 1, 0));
                                 return withNew(due, take);
                             }
                             return due.isEmpty()
@@ -192,14 +203,17 @@ final class TakeQueue {
                 .thenCompose(found -> found);
     }
 
-    /** No node has the segment any more, and what nobody had taken is lost with it. */
-    private void skipSegment() {
-        store.with(
-                state ->
-                        store.change(
-                                Kind.SKIP,
-                                0,
-                                PackedPlace.of(PackedPlace.segment(state.next()) + 1, 0)));
+    /** Moves the group to a later segment, and counts what retention removed in between. */
+    private void skip(long from, long to) {
+        long missed =
+                topic.get()
+                        .map(known -> missedFrom(known, from) - missedFrom(known, to))
+                        .orElse(0L);
+        store.with(state -> store.change(Kind.SKIP, missed, to));
+    }
+
+    private static long missedFrom(TopicMetadata topic, long place) {
+        return topic.missedFrom(PackedPlace.position(place));
     }
 
     private void deliver(Claim claim, Found found, Waiting waiting) {

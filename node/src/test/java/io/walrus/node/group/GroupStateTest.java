@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.storage.StoredTopic;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -100,6 +104,46 @@ class GroupStateTest {
         assertThat(hex(GroupRecords.of(new GroupChange(Kind.TAKE, 300, new long[] {5, 4}))))
                 .isEqualTo("0300ac02020a01");
         assertThat(hex(GroupRecords.of(new GroupSettings(3, "dead")))).isEqualTo("04030464656164");
+        var letters = new RedrivenLetters.Batch(new StoredTopic("dead", 7), 3, Map.of(1L, 2L));
+        assertThat(hex(GroupRecords.of(letters))).isEqualTo("05046465616407030102");
+    }
+
+    @Test
+    void snapshotIsCompleteOnlyWithMissedEntriesExemptDeliveriesAndLetters() {
+        var dead = new StoredTopic("dead", 7);
+        take(100, 0, 0, 0);
+        change(Kind.EXEMPT, 1, 0);
+        change(Kind.SKIP, 5, 6);
+        var letters = new HashMap<Long, Long>();
+        LongStream.range(0, 9_000).forEach(at -> letters.put(FIRST + at, at));
+        state.letters().add(new RedrivenLetters.Batch(dead, 9_000, letters));
+
+        var replay = new GroupReplay();
+        for (Buffer record : GroupRecords.snapshot(state)) {
+            assertThat(replay.state()).isEmpty();
+            replay.add(record);
+        }
+
+        GroupState loaded = replay.state().orElseThrow();
+        assertThat(loaded.missed()).isEqualTo(5);
+        assertThat(loaded.isExhausted(FIRST)).isFalse();
+        assertThat(loaded.letters().next(dead)).isEqualTo(9_000);
+        assertThat(loaded.letters().letterOf(FIRST + 3))
+                .contains(new RedrivenLetters.Location(dead, 3));
+        loaded.apply(new GroupChange(Kind.ACKNOWLEDGE, 0, new long[] {FIRST}));
+        assertThat(loaded.letters().size()).isEqualTo(8_999);
+        assertThat(loaded.exempt()).isEmpty();
+    }
+
+    @Test
+    void stateWithARedrivePlaceAndNoTopicIdLoads() {
+        var replay = new GroupReplay();
+        for (String record : List.of("01030464656164828080801001020500", "030600010c")) {
+            replay.add(Buffer.buffer(HexFormat.of().parseHex(record)));
+        }
+
+        assertThat(replay.state().orElseThrow().redriven()).isEqualTo(6);
+        assertThat(replay.state().orElseThrow().counts(0).deadLetters()).isZero();
     }
 
     private static String hex(Buffer record) {
