@@ -55,6 +55,7 @@ final class GroupListCommand implements Runnable {
                         .numbers("OVERDUE")
                         .numbers("REDELIVERED")
                         .numbers("DEAD")
+                        .numbers("MISSED")
                         .numbers("OLDEST")
                         .words("ORDER");
         for (Object one : groups) {
@@ -66,6 +67,7 @@ final class GroupListCommand implements Runnable {
                     group.getValue("overdue"),
                     group.getValue("redelivered"),
                     group.getValue("dead_letters"),
+                    group.getValue("missed", 0),
                     Duration.ofMillis(group.getLong("oldest_millis")).toSeconds() + "s",
                     group.getBoolean("by_key", false) ? "by key" : "-");
         }

@@ -39,13 +39,13 @@ class GroupCommandsTest extends CliAtServer {
                                 : new Reply.Json(
                                         """
                                         {"group":"g","waiting":1,"taken":2,"overdue":3,\
-                                        "redelivered":4,"dead_letters":5,"oldest_millis":61000,"by_key":true}"""));
+                                        "redelivered":4,"dead_letters":5,"missed":6,"oldest_millis":61000,"by_key":true}"""));
 
         assertThat(run("group", "list", "t").out())
                 .isEqualTo(
                         """
-                        GROUP  WAITING  TAKEN  OVERDUE  REDELIVERED  DEAD  OLDEST  ORDER
-                        g            1      2        3            4     5     61s  by key
+                        GROUP  WAITING  TAKEN  OVERDUE  REDELIVERED  DEAD  MISSED  OLDEST  ORDER
+                        g            1      2        3            4     5       6     61s  by key
                         """);
     }
 

@@ -49,8 +49,8 @@ export function groups(list) {
   const sorted = [...list].sort((a, b) => b.waiting - a.waiting || a.topic.localeCompare(b.topic) || a.group.localeCompare(b.group));
   fill(byId('groups'), sorted.length === 0
     ? empty('No group has its coordinator here. "walrus group list TOPIC" shows those of a topic.')
-    : table(['topic', 'group', 'waiting', 'taken', 'overdue', 'delivered again', 'dead letters', 'oldest', 'order'], sorted.map(one => [
-      one.topic, one.group, ...[one.waiting, one.taken, one.overdue, one.redelivered, one.deadLetters].map(count), `${count(Math.round(one.oldestMillis / 1000))} s`, one.byKey ? 'by key' : '']), [2, 3, 4, 5, 6, 7]));
+    : table(['topic', 'group', 'waiting', 'taken', 'overdue', 'delivered again', 'dead letters', 'missed', 'oldest', 'order'], sorted.map(one => [
+      one.topic, one.group, ...[one.waiting, one.taken, one.overdue, one.redelivered, one.deadLetters, one.missed].map(count), `${count(Math.round(one.oldestMillis / 1000))} s`, one.byKey ? 'by key' : '']), [2, 3, 4, 5, 6, 7, 8]));
 }
 
 export function cluster(cluster) {
