@@ -3,6 +3,9 @@ package io.walrus.client;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.streams.ReadStream;
+import io.walrus.protocol.GroupCommand.GiveBack;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 
 /**
@@ -23,6 +26,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
 
     // Read and written on the context only.
     private final StreamBuffer<TakenEntry> buffer;
+    private final Deque<TakenEntry> unhandled = new ArrayDeque<>();
     private boolean taking;
     private boolean finished;
 
@@ -34,15 +38,20 @@ public final class GroupStream implements ReadStream<TakenEntry> {
     }
 
     /**
-     * Sets who gets the entries and starts the stream; null stops it for good, and what comes after
-     * that is given back.
+     * Sets who gets the entries and starts the stream; null stops it for good, and gives back the
+     * entries that the handler has not seen.
      */
     @Override
     public GroupStream handler(Handler<TakenEntry> handler) {
         return onContext(
                 () -> {
-                    buffer.handler(handler);
-                    finished |= handler == null;
+                    if (handler == null) {
+                        buffer.handler(null);
+                        finished = true;
+                        giveBackUnhandled();
+                    } else {
+                        buffer.handler(entry -> handler.handle(unhandled.remove()));
+                    }
                 });
     }
 
@@ -98,12 +107,18 @@ public final class GroupStream implements ReadStream<TakenEntry> {
 
     private void onTaken(List<TakenEntry> entries) {
         taking = false;
+        unhandled.addAll(entries);
         if (finished) {
-            group.giveBack(entries, 0, "");
+            giveBackUnhandled();
         } else {
             buffer.add(entries);
             advance();
         }
+    }
+
+    private void giveBackUnhandled() {
+        group.giveBack(List.copyOf(unhandled), 0, GiveBack.UNHANDLED);
+        unhandled.clear();
     }
 
     private void onFailure(Throwable failure) {

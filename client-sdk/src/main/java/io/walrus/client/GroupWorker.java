@@ -4,14 +4,17 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.walrus.protocol.GroupCommand.GiveBack;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 
 /**
  * Has entries of a group done by a handler, whose future decides: success acknowledges, failure
- * gives back.
+ * gives back. A handler that throws or returns null has failed. A failure with the message {@link
+ * GiveBack#UNHANDLED} uses up no delivery.
  *
  * <p>The handler runs on the context that created the worker, for no more entries at a time than
  * the options say. While it works on an entry, the entry is kept, however long that takes. Where
@@ -89,12 +92,10 @@ public final class GroupWorker {
 
     private void taken(List<TakenEntry> entries) {
         isTaking = false;
+        atHand.addAll(entries);
         if (isClosing) {
-            atHand.addAll(entries);
-            group.giveBack(entries, 0, "the worker is closed")
-                    .onComplete(done -> finished(entries));
+            group.giveBack(entries, 0, GiveBack.UNHANDLED).onComplete(done -> finished(entries));
         } else {
-            atHand.addAll(entries);
             entries.forEach(this::handle);
             goOn();
         }
@@ -119,8 +120,8 @@ public final class GroupWorker {
     private void handle(TakenEntry entry) {
         Future<?> done;
         try {
-            done = handler.apply(entry);
-        } catch (RuntimeException thrown) {
+            done = Objects.requireNonNull(handler.apply(entry), "the handler returned no future");
+        } catch (Throwable thrown) {
             done = Future.failedFuture(thrown);
         }
         done.onComplete(result -> context.runOnContext(turn -> settle(entry, result.cause())));
@@ -131,7 +132,7 @@ public final class GroupWorker {
                 failure == null
                         ? group.acknowledge(entry)
                         : group.giveBack(
-                                List.of(entry), options.getDelayMillis(), String.valueOf(failure));
+                                List.of(entry), options.getDelayMillis(), reasonOf(failure));
         settled.onComplete(
                 done -> finished(List.of(entry)),
                 lost -> {
@@ -141,6 +142,12 @@ public final class GroupWorker {
                         finished(List.of(entry));
                     }
                 });
+    }
+
+    private static String reasonOf(Throwable failure) {
+        return GiveBack.UNHANDLED.equals(failure.getMessage())
+                ? GiveBack.UNHANDLED
+                : failure.toString();
     }
 
     private void finished(List<TakenEntry> entries) {

@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
 
 /** How many entries a worker has at a time, and when they come again. */
 public final class GroupWorkerOptions {
@@ -42,9 +43,9 @@ public final class GroupWorkerOptions {
         return holdMillis;
     }
 
-    /** See {@link #getHoldMillis()}. */
+    /** See {@link #getHoldMillis()}; 1 ms to 12 hours. */
     public GroupWorkerOptions setHoldMillis(int holdMillis) {
-        this.holdMillis = holdMillis;
+        this.holdMillis = checked("holdMillis", 1, holdMillis);
         return this;
     }
 
@@ -53,9 +54,18 @@ public final class GroupWorkerOptions {
         return delayMillis;
     }
 
-    /** See {@link #getDelayMillis()}. */
+    /** See {@link #getDelayMillis()}; 0 to 12 hours. */
     public GroupWorkerOptions setDelayMillis(int delayMillis) {
-        this.delayMillis = delayMillis;
+        this.delayMillis = checked("delayMillis", 0, delayMillis);
         return this;
+    }
+
+    private static int checked(String name, int least, int millis) {
+        if (millis < least || millis > GroupCommand.HOLD_MILLIS_MAX) {
+            throw new IllegalArgumentException(
+                    "%s is %d to %d; came: %d"
+                            .formatted(name, least, GroupCommand.HOLD_MILLIS_MAX, millis));
+        }
+        return millis;
     }
 }

@@ -61,17 +61,21 @@ public final class TopicGroup {
      */
     public Future<List<TakenEntry>> take(TakeOptions options) {
         return ask(
-                new GroupCommand.Take(
-                        topic,
-                        name,
-                        options.getEntriesMax(),
-                        options.getBytesMax(),
-                        options.getHoldMillis(),
-                        options.getWaitMillis()),
+                takeCommand(options),
                 reply ->
                         reply instanceof Reply.Entries some
                                 ? some.entries().stream().map(TakenEntry::of).toList()
                                 : List.of());
+    }
+
+    private GroupCommand.Take takeCommand(TakeOptions options) {
+        return new GroupCommand.Take(
+                topic,
+                name,
+                options.getEntriesMax(),
+                options.getBytesMax(),
+                options.getHoldMillis(),
+                options.getWaitMillis());
     }
 
     /** The entry is done and never comes again, also if its time was up meanwhile. */
@@ -88,7 +92,8 @@ public final class TopicGroup {
      * Gives entries back; they come again after a time.
      *
      * @param delayMillis 0: at once
-     * @param why for the dead letter, if this was the last delivery; may be empty
+     * @param why for the dead letter, if this was the last delivery; may be empty. With {@link
+     *     GroupCommand.GiveBack#UNHANDLED} this delivery does not count towards the limit
      * @return those that the worker did not have any more
      */
     public Future<List<TakenEntry>> giveBack(
@@ -148,6 +153,8 @@ public final class TopicGroup {
      * or gives it back.
      */
     public GroupStream stream(TakeOptions options) {
+        // Checks the options here, where the caller gets the exception.
+        takeCommand(options);
         return new GroupStream(vertx, this, new TakeOptions(options));
     }
 

@@ -1,19 +1,26 @@
 package io.walrus.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.CommandTransport;
 import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TakeOptions;
+import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class GroupWorkerTest {
 
     @TempDir private Path dir;
+    private final Vertx vertx = Vertx.vertx();
     private NodeFixture node;
     private WalrusClient client;
     private TopicGroup group;
@@ -40,6 +48,7 @@ class GroupWorkerTest {
     @AfterEach
     void stopNode() {
         node.close();
+        NodeFixture.await(vertx.close());
     }
 
     @Test
@@ -108,6 +117,122 @@ class GroupWorkerTest {
         assertThat(seen).containsExactly("a", "b");
         assertThat(state("waiting")).isEqualTo(1);
         stream.handler(null);
+    }
+
+    @Test
+    void handlerThatReturnsNullOrThrowsAnErrorFails() {
+        put("null", "error");
+        GroupWorker worker =
+                group.work(
+                        new GroupWorkerOptions().setDelayMillis(0),
+                        entry -> {
+                            if (entry.payload().toString().equals("error")) {
+                                throw new AssertionError("thrown");
+                            }
+                            return null;
+                        });
+
+        await().until(() -> state("dead_letters") == 2);
+        NodeFixture.await(worker.close());
+    }
+
+    @Test
+    void timesOutOfRangeAreRefusedAtTheCall() {
+        var options = new GroupWorkerOptions();
+        assertThatIllegalArgumentException().isThrownBy(() -> options.setDelayMillis(-1));
+        assertThatIllegalArgumentException().isThrownBy(() -> options.setHoldMillis(0));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> options.setHoldMillis(Integer.MAX_VALUE));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> group.stream(new TakeOptions().setHoldMillis(0)));
+    }
+
+    @Test
+    void handlerThatOutlastsItsHoldGetsOneDelivery() {
+        put("slow");
+        Collection<Integer> deliveries = new ConcurrentLinkedQueue<>();
+        Promise<Void> done = Promise.promise();
+        GroupWorker worker =
+                group.work(
+                        new GroupWorkerOptions().setConcurrency(1).setHoldMillis(600),
+                        entry -> {
+                            deliveries.add(entry.deliveries());
+                            return done.future();
+                        });
+        await().until(() -> !deliveries.isEmpty());
+
+        // At that age the first hold is over, so only an extension keeps the entry taken.
+        long ageMillis = state("oldest_millis") + 600;
+        await().until(() -> state("oldest_millis") > ageMillis && state("taken") == 1);
+        Future<Void> closed = worker.close();
+        done.complete();
+        NodeFixture.await(closed);
+        assertThat(deliveries).containsExactly(1);
+        assertThat(state("offset")).isOne();
+    }
+
+    @Test
+    void entryThatArrivesDuringCloseIsNoDeadLetter() {
+        NodeFixture.await(group.create(new TopicGroupOptions().setDeliveriesMax(1)));
+        put("a");
+        Promise<Void> arrival = Promise.promise();
+        GroupWorker worker =
+                withRepliesAfter(arrival.future())
+                        .work(new GroupWorkerOptions(), entry -> Future.succeededFuture());
+        await().until(() -> state("taken") == 1);
+
+        Future<Void> closed = worker.close();
+        arrival.complete();
+        NodeFixture.await(closed);
+
+        assertThat(take()).hasSize(1);
+    }
+
+    @Test
+    void entryThatArrivesAtAStoppedStreamIsNoDeadLetter() {
+        NodeFixture.await(group.create(new TopicGroupOptions().setDeliveriesMax(1)));
+        put("a");
+        Promise<Void> arrival = Promise.promise();
+        var stream =
+                withRepliesAfter(arrival.future()).stream(new TakeOptions()).handler(entry -> {});
+        await().until(() -> state("taken") == 1);
+
+        stream.handler(null);
+        arrival.complete();
+
+        assertThat(take()).hasSize(1);
+    }
+
+    @Test
+    void stoppedStreamReleasesItsBuffer() {
+        put("a", "b", "c");
+        var stream = group.stream(new TakeOptions().setHoldMillis(600_000));
+        stream.handler(entry -> stream.handler(null));
+        await().until(() -> state("taken") > 0);
+
+        assertThat(take())
+                .extracting(entry -> entry.payload().toString())
+                .containsExactly("b", "c");
+    }
+
+    private TopicGroup withRepliesAfter(Future<Void> arrival) {
+        var transport =
+                new CommandTransport() {
+                    @Override
+                    public Future<Reply> send(Command command) {
+                        return client.send(command).compose(reply -> arrival.map(reply));
+                    }
+
+                    @Override
+                    public Future<Void> close() {
+                        return Future.succeededFuture();
+                    }
+                };
+        return WalrusClient.over(vertx, transport).group("orders", "billing");
+    }
+
+    private List<TakenEntry> take() {
+        return NodeFixture.await(group.take(new TakeOptions()));
     }
 
     private void put(String... payloads) {

@@ -10,6 +10,7 @@ import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.walrus.client.GroupWorker;
+import io.walrus.protocol.GroupCommand.GiveBack;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -138,11 +139,13 @@ public final class EventBusBridge {
         taken.onComplete(
                 done -> delivered.complete(),
                 failure -> {
-                    if (hasNoConsumer(failure) && !isClosing) {
+                    if (!hasNoConsumer(failure)) {
+                        delivered.fail(failure);
+                    } else if (isClosing) {
+                        delivered.fail(GiveBack.UNHANDLED);
+                    } else {
                         vertx.setTimer(
                                 NO_CONSUMER_MILLIS, timer -> deliver(message, to, delivered));
-                    } else {
-                        delivered.fail(failure);
                     }
                 });
     }
