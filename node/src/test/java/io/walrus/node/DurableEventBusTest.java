@@ -204,6 +204,17 @@ class DurableEventBusTest {
         NodeFixture.await(remote.close());
     }
 
+    @Test
+    void consumerKeepsTheSettingsOfAGroupThatExists() {
+        var group = client.group("orders", DurableEventBus.WORKERS);
+        NodeFixture.await(client.register("orders"));
+        NodeFixture.await(group.create(new TopicGroupOptions().setDeliveriesMax(77)));
+
+        consume("orders", this::note);
+
+        assertThat(NodeFixture.await(group.state()).getInteger("max_deliveries")).isEqualTo(77);
+    }
+
     private Future<?> note(DurableMessage<Object> message) {
         seen.add(message.body().toString());
         return Future.succeededFuture();

@@ -32,7 +32,7 @@ public final class DurableEventBusOptions {
     /**
      * Where a new subscriber begins, by default at the first message kept, after how many
      * deliveries a message becomes a dead letter, and whether messages of one {@link
-     * DurableEventBus#KEY} wait for each other.
+     * DurableEventBus#KEY} wait for each other. A group that exists keeps its settings.
      */
     public TopicGroupOptions getGroup() {
         return group;

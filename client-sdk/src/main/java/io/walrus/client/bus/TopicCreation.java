@@ -25,8 +25,25 @@ final class TopicCreation {
                                         : Future.failedFuture(failure));
     }
 
-    /** Fails without the right to create if the group does not exist. */
+    /**
+     * Keeps the settings of a group that exists. Fails if it does not and the client may not create
+     * it.
+     */
     static Future<Void> group(TopicGroup group, TopicGroupOptions options) {
+        return group.state()
+                .compose(
+                        // The node refuses to add the order to a group, and says why.
+                        state ->
+                                options.isOrderedByKey() && !state.getBoolean("by_key", false)
+                                        ? create(group, options)
+                                        : Future.succeededFuture(),
+                        failure ->
+                                isRefused(failure, ErrorCode.NO_GROUP)
+                                        ? create(group, options)
+                                        : Future.failedFuture(failure));
+    }
+
+    private static Future<Void> create(TopicGroup group, TopicGroupOptions options) {
         return group.create(options)
                 .recover(
                         failure ->
