@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.DeliveryOptions;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.WalrusClient;
@@ -133,6 +135,36 @@ class EventBusBridgeTest {
                 .hasMessageContaining("no such option");
         assertThatThrownBy(() -> new EventBusBridgeOptions(new JsonObject().put("toTopics", 1)))
                 .hasMessageContaining("is an object");
+    }
+
+    @Test
+    void verticleBridgesByConfigurationAndUndeployingUsesUpNoDelivery() {
+        try (RawClient wire = node.connect()) {
+            wire.ask("REGISTER orders");
+            assertThat(wire.ask("GROUPSET orders workers 1 0 1 dead")).isEqualTo("OK");
+        }
+        var client =
+                JsonObject.of("addresses", JsonArray.of("127.0.0.1:" + node.node().clientPort()));
+        var options = new DeploymentOptions().setConfig(OPTIONS.copy().put("client", client));
+        String name = "io.walrus.client.bus.EventBusBridgeVerticle";
+        String id = NodeFixture.await(vertx.deployVerticle(name, options));
+        NodeFixture.await(vertx.eventBus().request("orders.new", "sent"));
+        await().until(() -> state("taken") == 1);
+
+        NodeFixture.await(vertx.undeploy(id));
+        vertx.eventBus()
+                .<String>consumer(
+                        "orders.pack",
+                        message -> {
+                            seen.add(message.body());
+                            message.reply("packed");
+                        });
+        id = NodeFixture.await(vertx.deployVerticle(name, options));
+
+        await().until(() -> seen.contains("sent"));
+        NodeFixture.await(vertx.undeploy(id));
+        assertThatThrownBy(() -> NodeFixture.await(vertx.eventBus().request("orders.new", "late")))
+                .hasMessageContaining("No handlers");
     }
 
     private long stored() {
