@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +139,30 @@ public interface WalrusClient {
     /** Removes the topic and everything in it, for good. */
     Future<Void> delete(String topic);
 
+    /** Sets how much the topic keeps. The cluster removes the rest for good within a minute. */
+    default Future<Void> setRetention(String topic, Retention rule) {
+        return accepted(new Command.Keep(topic, Optional.of(rule))).mapEmpty();
+    }
+
+    /** Removes the topic's own rule, so that the cluster's rule applies. */
+    default Future<Void> resetRetention(String topic) {
+        return accepted(new Command.Keep(topic, Optional.empty())).mapEmpty();
+    }
+
+    /** Sets the rule for all topics that have none of their own. */
+    default Future<Void> setClusterRetention(Retention rule) {
+        return accepted(new Command.KeepAll(rule)).mapEmpty();
+    }
+
+    /**
+     * Tells what a rule would remove now: {@code segments}, {@code entries} and {@code bytes}.
+     * Removes nothing.
+     */
+    default Future<JsonObject> previewRetention(String topic, Retention rule) {
+        return accepted(new Command.Excess(topic, Optional.of(rule)))
+                .map(reply -> new JsonObject(((Reply.Json) reply).text()));
+    }
+
     /** A stream that appends to the topic, with back-pressure by bytes in flight. */
     default TopicWriter writer(String topic) {
         return writer(topic, new TopicWriterOptions());
@@ -196,4 +221,15 @@ public interface WalrusClient {
      * disconnects.
      */
     Future<Void> close();
+
+    private Future<Reply> accepted(Command command) {
+        return send(command)
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Err err) {
+                                throw WalrusClientException.refused(command, err);
+                            }
+                            return reply;
+                        });
+    }
 }
