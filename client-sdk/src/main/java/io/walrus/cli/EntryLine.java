@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.KeyedEntry;
 import io.walrus.client.Place;
 import io.walrus.text.JsonText;
 import java.io.IOException;
@@ -17,10 +18,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Optional;
 
 /**
  * An entry as a line of JSON: {@code {"segment":1,"offset":0,"time":"2026-03-01T12:30:00.123Z",
  * "text":"…"}}, with {@code "base64"} in the place of {@code "text"} where the bytes are no UTF-8.
+ * These hold the whole entry; {@code "key"} repeats the key of a {@link KeyedEntry}.
  *
  * @param place null if the line does not say
  * @param time when it was appended; null if that is not known
@@ -43,6 +46,7 @@ record EntryLine(Place place, Instant time, Buffer payload) {
         if (time != null) {
             object.put("time", time.toString());
         }
+        KeyedEntry.read(payload).ifPresent(keyed -> object.put("key", keyed.key()));
         byte[] bytes = payload.getBytes();
         try {
             ByteBuffer whole = ByteBuffer.wrap(bytes);
@@ -81,6 +85,7 @@ record EntryLine(Place place, Instant time, Buffer payload) {
         long offset = -1;
         Instant time = null;
         Buffer payload = null;
+        String key = null;
         while (parser.nextToken() != JsonToken.END_OBJECT) {
             String name = parser.currentName();
             JsonToken value = parser.nextToken();
@@ -96,9 +101,10 @@ record EntryLine(Place place, Instant time, Buffer payload) {
                     String text = text(name, value, parser);
                     payload = name.equals("text") ? utf8(text) : Buffer.buffer(decoded(text));
                 }
-                case "key", "headers" ->
+                case "key" -> key = text(name, value, parser);
+                case "headers" ->
                         throw new IllegalArgumentException(
-                                "it has \"" + name + "\", which entries do not have yet");
+                                "\"headers\" belong in the first line of the entry itself");
                 default -> parser.skipChildren();
             }
         }
@@ -107,7 +113,23 @@ record EntryLine(Place place, Instant time, Buffer payload) {
                     "\"text\" or \"base64\" is missing, which is the entry");
         }
         return new EntryLine(
-                segment > 0 && offset >= 0 ? new Place(segment, offset) : null, time, payload);
+                segment > 0 && offset >= 0 ? new Place(segment, offset) : null,
+                time,
+                key == null ? payload : withKey(key, payload));
+    }
+
+    /** Gives a plain entry the key; an exported entry has it already. */
+    private static Buffer withKey(String key, Buffer payload) {
+        Optional<KeyedEntry> keyed = KeyedEntry.read(payload);
+        if (keyed.isEmpty()) {
+            return new KeyedEntry(key, payload).write();
+        }
+        // Compares UTF-8, in which the export replaced any lone surrogate.
+        if (!Buffer.buffer(keyed.get().key()).equals(Buffer.buffer(key))) {
+            throw new IllegalArgumentException(
+                    "\"key\" differs from the key in the first line of the entry");
+        }
+        return payload;
     }
 
     private static String text(String name, JsonToken value, JsonParser parser) throws IOException {

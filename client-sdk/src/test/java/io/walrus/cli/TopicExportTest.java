@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -176,5 +177,21 @@ class TopicExportTest extends CliAtServer {
         log.with("t", "a", "b", "c");
         CliRun run = run("topic", "export", "t", "-", "--from", "1:2");
         assertThat(Arrays.asList(run.out().split("\n"))).hasSize(1);
+    }
+
+    @Test
+    void keyIsExportedAndImported() throws IOException {
+        log.with("t").with("u");
+        Buffer keyed = new KeyedEntry("17", text("eggs")).write();
+        log.entries("t").add(keyed);
+        String line = run("topic", "export", "t", "-").out();
+        assertThat(line).contains("\"key\":\"17\",\"text\":");
+
+        String plain = "{\"key\":\"17\",\"text\":\"eggs\"}\n";
+        String conflict = line.replace("\"key\":\"17\"", "\"key\":\"18\"");
+        Path file = Files.writeString(dir.resolve("u.jsonl"), line + plain + conflict);
+        assertThat(run("topic", "import", "u", file.toString()).err())
+                .contains("line 3", "differs from the key");
+        assertThat(log.entries("u")).containsExactly(keyed, keyed);
     }
 }

@@ -115,7 +115,7 @@ class TopicImportTest extends CliAtServer {
                 "{} | is missing",
                 "{\"text\":\"a\",\"base64\":\"YQ==\"} | one of them is the entry",
                 "{\"base64\":\"%\"} | no base64",
-                "{\"text\":\"a\",\"key\":\"k\"} | which entries do not have yet",
+                "{\"text\":\"a\",\"headers\":{}} | in the first line of the entry",
                 "{\"text\":\"\\ud800\"} | half a character",
                 "{\"text\":\"a\"} {} | behind the closing }",
                 "{\"time\":\"yesterday\",\"text\":\"a\"} | is written as",
