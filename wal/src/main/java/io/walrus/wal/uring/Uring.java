@@ -2,6 +2,7 @@ package io.walrus.wal.uring;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Disk;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Opens disks on io_uring, if this machine and this program have all that it takes. */
@@ -35,17 +36,33 @@ public final class Uring {
         }
     }
 
-    private static String reason(Throwable refused) {
+    static String reason(Throwable refused) {
         Throwable root = refused;
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return isMissing(root)
-                ? "expected netty-transport-native-io_uring for this processor on the class path,"
-                        + " found none: add it"
-                : root.getMessage()
-                        + ": the kernel or the container forbids it; look at"
-                        + " /proc/sys/kernel/io_uring_disabled and at the security profile";
+        if (isMissing(root)) {
+            return "expected netty-transport-native-io_uring for this processor on the class path,"
+                    + " found none: add it";
+        }
+        String message = Objects.toString(root.getMessage(), root.toString());
+        return message + ": " + advice(root, message);
+    }
+
+    /** Netty tells most causes apart by their messages only. */
+    private static String advice(Throwable root, String message) {
+        if (root instanceof UnsatisfiedLinkError) {
+            return "Netty's native library does not load; check that it fits this system and that"
+                    + " -Dio.netty.native.workdir names a directory without noexec";
+        }
+        if (message.contains("Only supported on Linux")) {
+            return "run on Linux";
+        }
+        if (message.contains("failed to create io_uring")) {
+            return "the kernel or the container forbids it; look at"
+                    + " /proc/sys/kernel/io_uring_disabled and at the security profile";
+        }
+        return "correct that";
     }
 
     private static boolean isMissing(Throwable root) {
