@@ -14,13 +14,13 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -39,6 +39,9 @@ final class ReplicaRepair {
     /** A node that is away for longer is not counted on. */
     private static final long ABSENT_NANOS = 300_000_000_000L;
 
+    /** After so many failures the pass waits for the next period: this disk may be full. */
+    private static final int FAILURES_PER_PERIOD = 8;
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -47,7 +50,6 @@ final class ReplicaRepair {
     private final LongSupplier clockNanos;
 
     private final AtomicBoolean isCopying = new AtomicBoolean();
-    private final AtomicLong attempts = new AtomicLong();
 
     /** When each node was seen last; touched by the periodic caller only. */
     private final Map<Integer, Long> seenNanos = new HashMap<>();
@@ -56,6 +58,12 @@ final class ReplicaRepair {
 
     /** Used by whoever has set {@link #isCopying}. */
     private String lastTopic = "";
+
+    /** Likewise. Each pass over all segments tries another source. */
+    private int pass;
+
+    /** Likewise. These segments are skipped until the next pass. */
+    private final Set<StoredSegment> failed = new HashSet<>();
 
     ReplicaRepair(
             LeaseHolder self,
@@ -97,33 +105,38 @@ final class ReplicaRepair {
         }
         Optional<Task> next = next(metadata.view());
         if (next.isEmpty()) {
+            failed.clear();
+            pass++;
             isCopying.set(false);
             return;
         }
         Task task = next.get();
-        copy(task)
-                .whenComplete(
-                        (outcome, failure) -> {
-                            isCopying.set(false);
-                            if (failure == null && outcome.isApplied()) {
-                                copyNext();
-                            } else if (task.segment().isRemovedIn(metadata.view())) {
-                                dropIfHeld(task.segment());
-                                copyNext();
-                            } else {
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "{0} is not copied to this node yet, it is tried again: {1}",
-                                        task.segment(),
-                                        failure == null ? outcome : Refusals.of(failure).message());
-                            }
-                        });
+        copy(task).whenComplete((outcome, failure) -> ended(task.segment(), outcome, failure));
+    }
+
+    private void ended(StoredSegment segment, Outcome outcome, Throwable failure) {
+        boolean goesOn = true;
+        if (segment.isRemovedIn(metadata.view())) {
+            dropIfHeld(segment);
+        } else if (failure != null || !outcome.isApplied()) {
+            failed.add(segment);
+            goesOn = failed.size() % FAILURES_PER_PERIOD != 0;
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} is not copied to this node yet, it is tried again: {1}",
+                    segment,
+                    failure == null ? outcome : Refusals.of(failure).message());
+        }
+        isCopying.set(false);
+        if (goesOn) {
+            copyNext();
+        }
     }
 
     /** A segment to copy, and a node that has it. */
     private record Task(StoredSegment segment, long count, int from) {}
 
-    /** Goes on behind the topic of the last copy, and begins again at the end. */
+    /** Goes on with the topic of the last copy, and begins again at the end. */
     private Optional<Task> next(ClusterMetadata view) {
         Optional<Task> next = next(view, view.topics().tailMap(lastTopic).values());
         if (next.isEmpty()) {
@@ -162,12 +175,12 @@ final class ReplicaRepair {
             }
             return Optional.empty();
         }
-        return !there.isEmpty() && isNext(view, segment, there)
+        return !there.isEmpty() && !failed.contains(stored) && isNext(view, segment, there)
                 ? Optional.of(
                         new Task(
                                 stored,
                                 segment.count().getAsLong(),
-                                there.get((int) (attempts.get() % there.size()))))
+                                there.get(Math.floorMod(pass + segment.number(), there.size()))))
                 : Optional.empty();
     }
 
@@ -188,7 +201,6 @@ final class ReplicaRepair {
     }
 
     private CompletionStage<Outcome> copy(Task task) {
-        attempts.incrementAndGet();
         return copier.copy(task.segment(), task.count(), task.from(), PAUSE_MILLIS, true)
                 .thenCompose(copied -> change(task.segment()));
     }

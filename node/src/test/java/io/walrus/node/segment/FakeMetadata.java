@@ -32,7 +32,7 @@ public final class FakeMetadata implements MetadataService {
 
     private final List<MetadataCommand> proposed = new ArrayList<>();
     private ClusterMetadata state = ClusterMetadata.EMPTY;
-    private ClusterMetadata view = state;
+    private volatile ClusterMetadata view = state;
     private Way way = Way.GOOD;
 
     public void way(Way next) {
