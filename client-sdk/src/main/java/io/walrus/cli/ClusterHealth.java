@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -18,8 +19,8 @@ import java.util.stream.Collectors;
  * @param nodes what each node of the cluster said of itself
  * @param topics how many topics were looked at
  * @param draining nodes that are being emptied, which is no problem
- * @param replicas how the asked node says that replicas stand, which is no problem either; null if
- *     it says nothing
+ * @param replicas how the replicas stand, which is no problem either; null if the asked node says
+ *     nothing
  * @param problems what is not well, one sentence each; empty if all is
  */
 record ClusterHealth(
@@ -42,7 +43,7 @@ record ClusterHealth(
         addLeaderProblems(problems, cluster, nodes);
         addTopicProblems(problems, topics, nodes);
         return new ClusterHealth(
-                nodes, topics.size(), cluster.draining(), cluster.replicas(), problems);
+                nodes, topics.size(), cluster.draining(), replicas(cluster, nodes), problems);
     }
 
     boolean isWell() {
@@ -79,7 +80,7 @@ record ClusterHealth(
     }
 
     private String replicated() {
-        return replicas == null ? "" : "; " + replicas.sentence(copying());
+        return replicas == null ? "" : "; " + replicas.sentence();
     }
 
     /** Of the nodes whose disks fill up, which is no problem yet. */
@@ -90,12 +91,16 @@ record ClusterHealth(
                 .collect(Collectors.joining());
     }
 
-    /** How many segments are being copied, to any node. */
-    private long copying() {
+    /** Only a leader knows that its followers lag, and only a node knows what it copies. */
+    private static ReplicaView replicas(ClusterView asked, List<NodeAnswer> nodes) {
+        if (asked.replicas() == null) {
+            return null;
+        }
         return nodes.stream()
+                .filter(node -> !Objects.equals(node.id(), asked.nodeId()))
                 .filter(node -> node.view() != null && node.view().replicas() != null)
-                .mapToLong(node -> node.view().replicas().copying())
-                .sum();
+                .map(node -> node.view().replicas())
+                .reduce(asked.replicas(), ReplicaView::plus);
     }
 
     private static String counted(int count, String what) {

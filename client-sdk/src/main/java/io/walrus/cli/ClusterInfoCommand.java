@@ -46,7 +46,7 @@ final class ClusterInfoCommand implements Runnable {
         ReplicaView replicas = cluster.replicas();
         if (replicas != null) {
             table.row("replicas wanted", replicas.factor());
-            table.row("replicas", replicas.sentence(replicas.copying()));
+            table.row("replicas", replicas.sentence());
         }
         return table.text();
     }

@@ -2,15 +2,18 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What one node's reply to METRICS says about replicas.
  *
  * @param factor how many nodes are to have each segment
  * @param tooFew segments of the cluster with too few replicas
- * @param copying how many segments are being copied to that node
+ * @param lagging how many of these only that node knows of, because its followers lag
+ * @param copying the segments that are being copied to that node
  */
-record ReplicaView(int factor, long tooFew, int copying) {
+record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copying) {
 
     /** Null if the node says nothing: an earlier release does not. */
     static ReplicaView of(JsonObject metrics) {
@@ -20,11 +23,23 @@ record ReplicaView(int factor, long tooFew, int copying) {
                 : new ReplicaView(
                         replicas.getInteger("factor", 1),
                         replicas.getLong("segments_with_too_few", 0L),
-                        replicas.getJsonArray("copying", new JsonArray()).size());
+                        replicas.getLong("lagging_segments", 0L),
+                        replicas.getJsonArray("copying", new JsonArray()).stream()
+                                .map(JsonObject.class::cast)
+                                .toList());
     }
 
-    /** How the replicas stand, while so many segments are being copied in the whole cluster. */
-    String sentence(long copyingAnywhere) {
+    /** Adds what only another node knows. */
+    ReplicaView plus(ReplicaView other) {
+        return new ReplicaView(
+                factor,
+                tooFew + other.lagging,
+                lagging + other.lagging,
+                Stream.concat(copying.stream(), other.copying.stream()).toList());
+    }
+
+    /** How the replicas stand, and how far copying has come. */
+    String sentence() {
         if (tooFew == 0) {
             return "all entries have their replicas";
         }
@@ -32,6 +47,13 @@ record ReplicaView(int factor, long tooFew, int copying) {
                 tooFew == 1
                         ? "1 segment has too few replicas"
                         : tooFew + " segments have too few replicas";
-        return missing + (copyingAnywhere == 0 ? "" : ", copying " + copyingAnywhere);
+        return copying.isEmpty()
+                ? missing
+                : "%s, copying %d (%d of %d entries)"
+                        .formatted(missing, copying.size(), sum("copied"), sum("entries"));
+    }
+
+    private long sum(String key) {
+        return copying.stream().mapToLong(copy -> copy.getLong(key, 0L)).sum();
     }
 }

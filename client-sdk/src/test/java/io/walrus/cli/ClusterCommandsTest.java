@@ -117,7 +117,9 @@ class ClusterCommandsTest extends CliAtServer {
                     return request instanceof Command.Metrics ? replicated(reply, 12) : reply;
                 });
         CliRun run = run("cluster", "health");
-        assertThat(run.out()).endsWith("1 topic; 12 segments have too few replicas, copying 2.\n");
+        assertThat(run.out())
+                .endsWith(
+                        "1 topic; 12 segments have too few replicas, copying 2 (60 of 200 entries).\n");
         assertThat(run.exitCode()).isZero();
         assertThat(run("cluster", "health", "-o", "json").out())
                 .contains("\"segments_with_too_few_replicas\":12");
@@ -131,10 +133,27 @@ class ClusterCommandsTest extends CliAtServer {
                         """);
     }
 
+    @Test
+    void healthCountsAFollowerThatLagsBehindAnotherNode() {
+        ScriptedServer second = other(request -> replicated(metrics(2, 2, "-", "-"), 1, 1));
+        useServer(
+                request -> {
+                    Reply reply = node(request, 1, 2, second.address(), "{\"leader_node\":2}");
+                    return request instanceof Command.Metrics ? replicated(reply, 0) : reply;
+                });
+
+        assertThat(run("cluster", "health").out()).contains("1 segment has too few replicas");
+    }
+
     private static Reply replicated(Reply metrics, int tooFew) {
+        return replicated(metrics, tooFew, 0);
+    }
+
+    private static Reply replicated(Reply metrics, int tooFew, int lagging) {
         String replicas =
-                "{\"replicas\":{\"factor\":3,\"segments_with_too_few\":%d,\"copying\":[{}]},"
-                        .formatted(tooFew);
+                ("{\"replicas\":{\"factor\":3,\"segments_with_too_few\":%d,\"lagging_segments\":%d,"
+                                + "\"copying\":[{\"copied\":30,\"entries\":100}]},")
+                        .formatted(tooFew, lagging);
         return new Reply.Json(((Reply.Json) metrics).text().replaceFirst("\\{", replicas));
     }
 

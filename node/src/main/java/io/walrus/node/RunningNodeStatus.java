@@ -52,8 +52,7 @@ final class RunningNodeStatus implements NodeStatus {
         this.options = options;
         this.wiring = wiring;
         this.clockNanos = clockNanos;
-        this.replicaCounts =
-                new RecentReplicaCounts(() -> ReplicaCounts.of(view(), liveNodes()), clockNanos);
+        this.replicaCounts = new RecentReplicaCounts(() -> ReplicaCounts.of(this), clockNanos);
     }
 
     @Override
@@ -109,6 +108,13 @@ final class RunningNodeStatus implements NodeStatus {
     @Override
     public List<SegmentCopy> copying() {
         return wiring.router().map(Router::copying).orElse(List.of());
+    }
+
+    @Override
+    public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
+        return wiring.router()
+                .map(router -> router.lagging(stored(topic).segment(segment.number())))
+                .orElse(List.of());
     }
 
     @Override

@@ -39,6 +39,9 @@ public interface NodeStatus {
     /** The segments that are being copied to this node. */
     List<SegmentCopy> copying();
 
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment);
+
     /** How long this node may still write without a heartbeat; 0 or less: it may not. */
     long leaseNanosLeft();
 

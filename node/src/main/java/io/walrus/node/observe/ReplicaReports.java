@@ -9,7 +9,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.SegmentCopy;
 import java.util.Optional;
 
-/** Who has which segment and what is missing, as JSON. Any thread; no I/O. */
+/** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
 public final class ReplicaReports {
 
     private final NodeStatus status;
@@ -20,7 +20,7 @@ public final class ReplicaReports {
 
     /** Adds to STATE who has the topic's segments, and how many replicas they lack. */
     void addTo(ObjectNode state, ClusterMetadata view, TopicMetadata topic) {
-        var live = new LiveReplicas(view, status.liveNodes());
+        var live = new LiveReplicas(view, status);
         state.put("replicas_wanted", view.replicasOf(topic));
         ObjectNode replicas = state.putObject("replicas");
         ObjectNode missing = state.putObject("missing_replicas");
@@ -42,6 +42,7 @@ public final class ReplicaReports {
         summary.put("segments_with_too_few", counts.segments());
         summary.put("missing", counts.replicas());
         summary.put("lost_segments", counts.lost());
+        summary.put("lagging_segments", counts.lagging());
         ArrayNode copying = summary.putArray("copying");
         status.copying().forEach(copy -> copying.add(copy(copy)));
         return summary;

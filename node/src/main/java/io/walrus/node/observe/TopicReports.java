@@ -51,7 +51,7 @@ final class TopicReports {
                 .put("offset", topic.cursor().offset());
         ArrayNode list = row.putArray("segments");
         ClusterMetadata view = status.view();
-        var live = new LiveReplicas(view, status.liveNodes());
+        var live = new LiveReplicas(view, status);
         for (SegmentMetadata segment : segments) {
             ObjectNode one = segment(topic, segment);
             segment.holders(view).stream().sorted().forEach(one.putArray("replicas")::add);

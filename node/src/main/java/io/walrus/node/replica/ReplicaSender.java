@@ -28,6 +28,9 @@ final class ReplicaSender {
     /** How long to wait for entries of the leader's log that are not synced yet. */
     private static final long UNSYNCED_MILLIS = 2;
 
+    /** A replica lags if it lacks entries that the leader had so long ago. */
+    private static final long LAG_NANOS_MAX = 2_000_000_000L;
+
     /** The other end, and the leader's log. */
     interface Line {
         /** Completes with the number of entries that the replica has stored in a row. */
@@ -61,6 +64,14 @@ final class ReplicaSender {
 
     private long progressNanos;
 
+    /** The replica has all that the leader had at this time. */
+    private long caughtUpNanos;
+
+    /** A later end of the leader's log, and its time: the next value of {@link #caughtUpNanos}. */
+    private long targetEnd;
+
+    private long targetNanos;
+
     /**
      * @param stored told how many entries the replica has in a row
      */
@@ -75,6 +86,9 @@ final class ReplicaSender {
         synchronized (this) {
             if (confirmed == end) {
                 progressNanos = clockNanos.getAsLong();
+                caughtUpNanos = progressNanos;
+                targetNanos = progressNanos;
+                targetEnd = offset + entries.size();
             }
             end = offset + entries.size();
             if (isClosed) {
@@ -106,6 +120,11 @@ final class ReplicaSender {
                 confirmed = has;
                 progressNanos = clockNanos.getAsLong();
                 pauseMillis = RETRY_MILLIS_MIN;
+                if (confirmed >= targetEnd) {
+                    caughtUpNanos = targetNanos;
+                    targetNanos = progressNanos;
+                    targetEnd = end;
+                }
             }
             if (has < to && sentAt == attempt && !isClosed) {
                 sendAgainFrom(has < 0 ? confirmed : has);
@@ -181,6 +200,11 @@ final class ReplicaSender {
     /** Since when the replica has confirmed nothing though there is something; 0 if it is on. */
     synchronized long silentNanos() {
         return confirmed >= end ? 0 : Math.max(1, clockNanos.getAsLong() - progressNanos);
+    }
+
+    /** Whether the replica stores nothing, or is far behind. */
+    synchronized boolean isLagging() {
+        return confirmed < end && clockNanos.getAsLong() - caughtUpNanos > LAG_NANOS_MAX;
     }
 
     /** Sends nothing more. */

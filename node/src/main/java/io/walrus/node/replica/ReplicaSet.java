@@ -133,6 +133,14 @@ final class ReplicaSet implements ReplicaFeed {
         return known;
     }
 
+    /** The followers that lag behind this leader. */
+    List<Integer> lagging() {
+        return senders.keySet().stream()
+                .filter(replica -> senders.get(replica).isLagging())
+                .map(Replica::node)
+                .toList();
+    }
+
     void close() {
         isClosed = true;
         senders.values().forEach(ReplicaSender::close);

@@ -96,6 +96,12 @@ public final class Replication implements Replicas {
         return copier.running();
     }
 
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        ReplicaSet set = open.get(segment);
+        return set == null ? List.of() : set.lagging();
+    }
+
     /** This node cannot read a part of its copy of a segment. */
     public void replaceDamaged(StoredSegment segment) {
         damaged.replace(segment);

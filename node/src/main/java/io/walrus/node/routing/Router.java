@@ -280,6 +280,11 @@ public final class Router {
         return replication.copying();
     }
 
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        return replication.lagging(segment);
+    }
+
     /** Ends {@link #transferLeadership}: this node may lead topics again. */
     public void endTransfer() {
         transfer.end();

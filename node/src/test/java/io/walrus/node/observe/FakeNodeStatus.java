@@ -28,6 +28,7 @@ final class FakeNodeStatus implements NodeStatus {
     long leaseNanosLeft = 1;
     ClusterMetadata view = ClusterMetadata.EMPTY;
     Set<Integer> away = Set.of();
+    List<Integer> lagging = List.of();
     List<SegmentCopy> copying = List.of();
     List<GroupReport> groups = List.of();
 
@@ -56,12 +57,17 @@ final class FakeNodeStatus implements NodeStatus {
 
     @Override
     public ReplicaCounts replicaCounts() {
-        return ReplicaCounts.of(view, liveNodes());
+        return ReplicaCounts.of(this);
     }
 
     @Override
     public List<SegmentCopy> copying() {
         return copying;
+    }
+
+    @Override
+    public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
+        return lagging;
     }
 
     @Override

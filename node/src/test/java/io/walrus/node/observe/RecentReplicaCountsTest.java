@@ -14,7 +14,7 @@ class RecentReplicaCountsTest {
         var counted = new AtomicInteger();
         var recent =
                 new RecentReplicaCounts(
-                        () -> new ReplicaCounts(counted.incrementAndGet(), 0, 0), clock::get);
+                        () -> new ReplicaCounts(counted.incrementAndGet(), 0, 0, 0), clock::get);
 
         assertThat(recent.get().segments()).isEqualTo(1);
         clock.addAndGet(999_999_999);

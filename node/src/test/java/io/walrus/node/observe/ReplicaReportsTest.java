@@ -57,7 +57,7 @@ class ReplicaReportsTest {
         assertThat(json(reports.metrics()).get("replicas"))
                 .hasToString(
                         "{\"factor\":3,\"segments_with_too_few\":0,\"missing\":0,"
-                                + "\"lost_segments\":0,\"copying\":[]}");
+                                + "\"lost_segments\":0,\"lagging_segments\":0,\"copying\":[]}");
         assertThat(picture().get("replicas"))
                 .hasToString(
                         "{\"complete\":true,\"sentence\":\"All entries have their replicas.\"}");
@@ -81,6 +81,22 @@ class ReplicaReportsTest {
         assertThat(metric("walrus_segments_underreplicated")).isEqualTo(1);
         assertThat(metric("walrus_replicas_missing")).isEqualTo(1);
         assertThat(metric("walrus_segments_lost")).isZero();
+    }
+
+    @Test
+    void replicaThatLagsIsMissing() throws JsonProcessingException {
+        status.view = clusterOfThree(3, new Placement(1, List.of(1, 2, 3)));
+        status.lagging = List.of(3);
+
+        assertThat(json(reports.state("orders").orElseThrow()).get("missing_replicas"))
+                .hasToString("{\"1\":1}");
+        assertThat(picture().at("/replicas/complete").asBoolean()).isFalse();
+        assertThat(status.replicaCounts()).isEqualTo(new ReplicaCounts(1, 1, 0, 1));
+
+        status.away = Set.of(3);
+        assertThat(status.replicaCounts())
+                .as("every node counts it now")
+                .isEqualTo(new ReplicaCounts(1, 1, 0, 0));
     }
 
     @Test

@@ -59,6 +59,31 @@ final class ReplicaSenderTest {
     }
 
     @Test
+    void replicaLagsUntilItHasCaughtUp() {
+        write(1);
+        write(1);
+        assertThat(sender.isLagging()).isFalse();
+
+        now = 3_000_000_000L;
+        assertThat(sender.isLagging()).isTrue();
+        network.poll().run();
+        assertThat(sender.isLagging()).as("after some progress").isTrue();
+        deliver();
+        assertThat(sender.isLagging()).isFalse();
+    }
+
+    @Test
+    void replicaThatIsAlwaysOneWriteBehindDoesNotLag() {
+        write(1);
+        for (int i = 0; i < 100; i++) {
+            now += 100_000_000;
+            write(1);
+            network.poll().run();
+            assertThat(sender.isLagging()).isFalse();
+        }
+    }
+
+    @Test
     void memoryForASlowReplicaIsBounded() {
         byte[] mebibyte = new byte[1 << 20];
         for (int i = 0; i < 100; i++) {
