@@ -162,6 +162,50 @@ final class ReplicasTest {
         }
     }
 
+    @Test
+    void topicGoesOnWithoutALiveFollowerThatStoresNothing() {
+        try (ThreeNodes three = start(draft -> draft.replicas = 2)) {
+            WalrusClient client = three.node(1).client();
+            await(client.register(TOPIC));
+            putAll(client, 0, 10);
+            sealAtOneFollower(three, 10);
+
+            putAll(client, 10, 20);
+
+            assertThat(takeAll(client, 20)).isEqualTo(numbers(0, 20));
+        }
+    }
+
+    @Test
+    void leaderReportsAFollowerThatLags() {
+        try (ThreeNodes three = start(draft -> {})) {
+            WalrusClient client = three.node(1).client();
+            await(client.register(TOPIC));
+            untilAllHaveReplicas(three.node(1), 3);
+            putAll(client, 0, 10);
+            sealAtOneFollower(three, 10);
+
+            putAll(client, 10, 20);
+
+            try (RawClient leader = three.connect(leader(three.node(1)))) {
+                Awaitility.await()
+                        .until(() -> leader.ask("METRICS").contains("\"lagging_segments\":1"));
+            }
+        }
+    }
+
+    /** The follower stays live and refuses further entries, as it does with a full disk. */
+    private static void sealAtOneFollower(ThreeNodes three, int count) {
+        ClusterMetadata view = three.node(1).view();
+        SegmentMetadata open = view.topic(TOPIC).orElseThrow().lastSegment();
+        String token = PeerToken.of(view.clusterId(), three.node(1).options().clusterSecret());
+        String copy = "COPY %s %d %d %d".formatted(TOPIC, open.number(), count, open.leaderNode());
+        try (RawClient follower = three.connect(open.replicas().get(1))) {
+            assertThat(follower.ask("AUTH " + token)).isEqualTo("OK");
+            Awaitility.await().untilAsserted(() -> assertThat(follower.ask(copy)).isEqualTo("OK"));
+        }
+    }
+
     private ThreeNodes start(Consumer<NodeOptions.Draft> change) {
         ThreeNodes three =
                 ThreeNodes.start(

@@ -106,6 +106,7 @@ final class Decommission {
                         segment.count().getAsLong(),
                         self.nodeId(),
                         List.of(replica),
+                        List.of(),
                         1)
                 .thenCompose(
                         copied ->

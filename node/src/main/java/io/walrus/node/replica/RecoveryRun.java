@@ -121,16 +121,16 @@ final class RecoveryRun {
         SegmentRecovery found = SegmentRecovery.from(told);
         ClusterMetadata view = metadata.view();
         int needed = Math.min(segment.ackQuorum(), view.nodes().size());
+        Set<Integer> live = liveNodes.get();
+        List<Integer> answered = told.stream().map(answer -> answer.replica().node()).toList();
+        List<Replica> targets = SealTargets.of(view, answered, live, needed);
         return SealQuorum.of(
                         links,
                         StoredSegment.of(topic, segment.number()),
                         found.count(),
                         found.source().node(),
-                        SealTargets.of(
-                                view,
-                                told.stream().map(answer -> answer.replica().node()).toList(),
-                                liveNodes.get(),
-                                needed),
+                        targets,
+                        SealTargets.spares(view, targets, live),
                         needed)
                 .thenCompose(holders -> propose(found, holders));
     }

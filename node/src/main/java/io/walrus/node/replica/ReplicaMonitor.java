@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -26,6 +27,9 @@ public final class ReplicaMonitor {
 
     /** A leader that gets no acks for so long lets others find the count. */
     private static final long STALL_NANOS = 1_500_000_000L;
+
+    /** The same for followers that are live; longer, because they may only be busy. */
+    private static final long LIVE_STALL_NANOS = 5_000_000_000L;
 
     /** A node that restarts comes back to its segments. */
     private static final long ABSENT_NANOS = 5_000_000_000L;
@@ -45,6 +49,12 @@ public final class ReplicaMonitor {
     /** Since when these segments could have more live replicas. */
     private final Map<StoredSegment, Long> tooFewSince = new HashMap<>();
 
+    private final Set<StoredSegment> givingUp = ConcurrentHashMap.newKeySet();
+    private long lastTickNanos;
+
+    /** When the last pause of this node ended: it could not read replies before. */
+    private long resumedNanos;
+
     public ReplicaMonitor(
             LeaseHolder self,
             MetadataService metadata,
@@ -58,28 +68,53 @@ public final class ReplicaMonitor {
         this.rollover = rollover;
         this.liveNodes = liveNodes;
         this.clockNanos = clockNanos;
+        this.lastTickNanos = clockNanos.getAsLong();
+        this.resumedNanos = lastTickNanos;
     }
 
     /** Each lease period: ends segments that no append can be acknowledged in. */
     public void tick() {
         ClusterMetadata view = metadata.view();
         Set<Integer> live = liveNodes.get();
+        boolean wasPaused = wasPaused();
         for (Map.Entry<StoredSegment, ReplicaSet> open : replication.open()) {
             if (open.getKey().topic().isDeletedIn(view)) {
                 replication.close(open.getKey());
                 continue;
             }
             SegmentMetadata known = open.getValue().known();
+            long stalledNanos = open.getValue().stalledNanos();
             boolean isStalled =
-                    open.getValue().stalledNanos() > STALL_NANOS
+                    stalledNanos > STALL_NANOS
                             && liveHolders(view, known, live) < known.ackQuorum()
                             && live.size() > 1;
             if (isStalled || hasNoQuorum(view, known)) {
-                rollover.giveUp(open.getKey().id());
+                giveUp(open.getKey(), Set.of());
+            } else if (!wasPaused
+                    && stalledNanos > LIVE_STALL_NANOS
+                    && !known.replicas().containsAll(live)) {
+                giveUp(open.getKey(), open.getValue().silentFor(LIVE_STALL_NANOS));
             }
         }
         replication.retry();
         startNext();
+    }
+
+    /** Whether a recent tick came late, so that this node itself may have caused a stall. */
+    private boolean wasPaused() {
+        long now = clockNanos.getAsLong();
+        if (now - lastTickNanos > STALL_NANOS) {
+            resumedNanos = now;
+        }
+        lastTickNanos = now;
+        return now - resumedNanos < LIVE_STALL_NANOS;
+    }
+
+    private void giveUp(StoredSegment segment, Set<Integer> avoided) {
+        if (givingUp.add(segment)) {
+            rollover.giveUp(segment.id(), avoided)
+                    .whenComplete((done, failure) -> givingUp.remove(segment));
+        }
     }
 
     /** Too many of its replicas have left the cluster: none of them will ever answer. */

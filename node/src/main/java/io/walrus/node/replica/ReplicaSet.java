@@ -18,9 +18,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The other replicas of one open segment that this node leads: sends them its entries and the
@@ -36,6 +39,11 @@ final class ReplicaSet implements ReplicaFeed {
     private final ReplicaStore log;
     private final ReplicaLinks links;
     private final Map<Replica, ReplicaSender> senders = new LinkedHashMap<>();
+    private final LongSupplier clockNanos;
+
+    /** Since when each replica has left a cursor position unconfirmed. */
+    private final Map<Replica, Long> cursorSentNanos = new ConcurrentHashMap<>();
+
     private volatile boolean isClosed;
 
     /**
@@ -54,6 +62,7 @@ final class ReplicaSet implements ReplicaFeed {
         this.quorum = quorum;
         this.log = log;
         this.links = links;
+        this.clockNanos = clockNanos;
         for (Replica replica : known.copies()) {
             if (replica.node() != self) {
                 senders.put(
@@ -96,12 +105,14 @@ final class ReplicaSet implements ReplicaFeed {
 
     private void sendCursor(Replica replica, CursorPosition place, AnswerCount answers) {
         if (answers.isDone()) {
+            cursorSentNanos.remove(replica);
             return;
         }
         if (isClosed) {
             answers.fail(new IllegalStateException(segment + " is led here no more"));
             return;
         }
+        cursorSentNanos.putIfAbsent(replica, clockNanos.getAsLong());
         links.replicate(
                         replica.node(),
                         new Command.StoreCursor(
@@ -113,6 +124,7 @@ final class ReplicaSet implements ReplicaFeed {
                 .onComplete(
                         result -> {
                             if (result.result() instanceof Reply.Ok) {
+                                cursorSentNanos.remove(replica);
                                 answers.add();
                             } else {
                                 links.later(
@@ -124,9 +136,23 @@ final class ReplicaSet implements ReplicaFeed {
 
     /** The longest time for which so many replicas have confirmed nothing that no ack can come. */
     long stalledNanos() {
-        long[] silent =
-                senders.values().stream().mapToLong(ReplicaSender::silentNanos).sorted().toArray();
+        long[] silent = senders.keySet().stream().mapToLong(this::silentNanos).sorted().toArray();
         return silent[known.ackQuorum() - 2];
+    }
+
+    /** The nodes that have confirmed nothing for longer than that. */
+    Set<Integer> silentFor(long nanos) {
+        return senders.keySet().stream()
+                .filter(replica -> silentNanos(replica) > nanos)
+                .map(Replica::node)
+                .collect(Collectors.toSet());
+    }
+
+    private long silentNanos(Replica replica) {
+        Long sent = cursorSentNanos.get(replica);
+        return Math.max(
+                senders.get(replica).silentNanos(),
+                sent == null ? 0 : clockNanos.getAsLong() - sent);
     }
 
     SegmentMetadata known() {

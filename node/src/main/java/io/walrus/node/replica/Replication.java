@@ -141,12 +141,14 @@ public final class Replication implements Replicas {
         int needed = Math.min(known.ackQuorum(), view.nodes().size());
         var live = new HashSet<Integer>(liveNodes.get());
         live.add(self.nodeId());
+        List<Replica> targets = SealTargets.of(view, known.replicas(), live, needed);
         return SealQuorum.of(
                 links,
                 segment,
                 count,
                 self.nodeId(),
-                SealTargets.of(view, known.replicas(), live, needed),
+                targets,
+                SealTargets.spares(view, targets, live),
                 needed);
     }
 

@@ -19,6 +19,9 @@ final class SealQuorum {
     /** How long a slower replica is waited for when enough have sealed; it is copied to later. */
     private static final long GRACE_MILLIS = 50;
 
+    /** A live target may never seal, for example with a full disk. */
+    private static final long SPARES_AFTER_MILLIS = 2_000;
+
     private static final long AGAIN_MILLIS = 20;
     private static final long MILLIS_MAX = 20_000;
 
@@ -38,6 +41,7 @@ final class SealQuorum {
     /**
      * @param source a node that has the entries
      * @param targets who is to seal the segment, the source included
+     * @param spares further nodes to ask if too few targets seal in time
      * @param needed how many of them must
      * @return those that have, once they are enough; fails if they never are
      */
@@ -47,11 +51,13 @@ final class SealQuorum {
             long count,
             int source,
             Collection<Replica> targets,
+            Collection<Replica> spares,
             int needed) {
         var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
         var quorum = new SealQuorum(links, request, needed);
         quorum.asked = targets.size();
         targets.forEach(quorum::ask);
+        links.later(SPARES_AFTER_MILLIS, () -> spares.forEach(quorum::ask));
         links.later(MILLIS_MAX, quorum::giveUp);
         return quorum.done;
     }

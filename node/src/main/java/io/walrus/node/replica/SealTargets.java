@@ -7,7 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Who is asked to have all entries of a segment when it is sealed. Pure. */
+/** Chooses the nodes that get all entries of a segment when it is sealed. Pure. */
 final class SealTargets {
 
     private SealTargets() {}
@@ -25,7 +25,16 @@ final class SealTargets {
                 answering++;
             }
         }
-        return targets.stream()
+        return withStores(view, targets);
+    }
+
+    /** The live members that are not among the targets. */
+    static List<Replica> spares(ClusterMetadata view, List<Replica> targets, Set<Integer> live) {
+        return withStores(view, live).stream().filter(one -> !targets.contains(one)).toList();
+    }
+
+    private static List<Replica> withStores(ClusterMetadata view, Collection<Integer> nodes) {
+        return nodes.stream()
                 .flatMap(node -> view.node(node).stream())
                 .map(member -> new Replica(member.id(), member.storeId()))
                 .toList();

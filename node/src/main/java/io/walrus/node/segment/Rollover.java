@@ -17,6 +17,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -149,7 +150,12 @@ public final class Rollover {
      * restart its log may have less than was acknowledged, or when too few replicas answer.
      */
     public CompletionStage<Void> giveUp(SegmentId segment) {
-        return NextLeader.chosen(metadata, () -> beginSeal(segment))
+        return giveUp(segment, Set.of());
+    }
+
+    /** Likewise, and places the next segment on other nodes than {@code avoided} if it can. */
+    public CompletionStage<Void> giveUp(SegmentId segment, Set<Integer> avoided) {
+        return NextLeader.chosen(metadata, () -> beginSeal(segment, avoided))
                 .thenAccept(
                         outcome -> {
                             boolean isOpen =
@@ -162,13 +168,13 @@ public final class Rollover {
                         });
     }
 
-    private CompletionStage<Outcome> beginSeal(SegmentId segment) {
+    private CompletionStage<Outcome> beginSeal(SegmentId segment, Set<Integer> avoided) {
         Optional<SegmentMetadata> ours = unsealedHere(segment);
         return ours.isEmpty()
                 ? CompletableFuture.completedStage(new Outcome.Applied(0, false))
                 : metadata.propose(
                         new MetadataCommand.BeginSeal(
-                                segment, ours.get().epoch(), Optional.of(next(segment))));
+                                segment, ours.get().epoch(), Optional.of(next(segment, avoided))));
     }
 
     private CompletionStage<Void> freeze(SegmentId segment, StoredTopic topic) {
@@ -225,7 +231,12 @@ public final class Rollover {
 
     /** The live node behind this one leads next, and those behind it have the other replicas. */
     private Placement next(SegmentId segment) {
-        Set<Integer> live = liveNodes.get();
+        return next(segment, Set.of());
+    }
+
+    private Placement next(SegmentId segment, Set<Integer> avoided) {
+        var live = new HashSet<Integer>(liveNodes.get());
+        live.removeAll(avoided);
         int next = LeaderRotation.next(self.nodeId(), live).orElse(self.nodeId());
         ClusterMetadata view = metadata.view();
         return view.topic(segment.topic())

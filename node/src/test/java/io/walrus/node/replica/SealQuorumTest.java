@@ -1,0 +1,49 @@
+package io.walrus.node.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Replica;
+import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A segment is sealed although one of its two replicas cannot store it. */
+final class SealQuorumTest {
+    @Test
+    void spareNodeReplacesALiveReplicaWithAFullDisk() {
+        var metadata = new FakeMetadata();
+        metadata.apply(new MetadataCommand.FoundCluster("cluster", 2, 2));
+        for (int id = 1; id <= 3; id++) {
+            var node = new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1);
+            metadata.apply(new MetadataCommand.RegisterNode(node, ""));
+        }
+        Reply full = new Reply.Err(ErrorCode.STORAGE_FULL, "no space");
+        ReplicaLinks.Sender others =
+                (node, copy) -> Future.succeededFuture(node.id() == 2 ? full : Reply.ok());
+        var links = new ReplicaLinks(1, metadata, others, others);
+        links.answerHere((copy, answer) -> answer.accept(Reply.ok()));
+        Set<Integer> live = Set.of(1, 2, 3);
+        List<Replica> targets = SealTargets.of(metadata.view(), List.of(1, 2), live, 2);
+        List<Replica> spares = SealTargets.spares(metadata.view(), targets, live);
+
+        assertThat(
+                        SealQuorum.of(
+                                links,
+                                new StoredTopic("events", 1).segment(1),
+                                5,
+                                1,
+                                targets,
+                                spares,
+                                2))
+                .succeedsWithin(Duration.ofMinutes(1))
+                .isEqualTo(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
+    }
+}
