@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A byte of a sealed segment changes on the disk of one node. */
+/** A byte of a segment changes on the disk of one node. */
 class DamagedReplicaTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -47,6 +47,27 @@ class DamagedReplicaTest {
                 }
             }
             assertThat(one.ask("GET events")).isEqualTo("OK " + ENTRY);
+        }
+    }
+
+    @Test
+    void damageInAnOpenSegmentEndsItAndIsRepaired() throws IOException {
+        try (ThreeNodes three = ThreeNodes.start(dir);
+                RawClient one = three.connect(1)) {
+            await().atMost(PATIENCE).until(() -> one.ask("METRICS").contains("[1,2,3]"));
+            assertThat(one.ask("REGISTER events")).isEqualTo("OK");
+            assertThat(one.ask("PUT events " + ENTRY)).isEqualTo("OK");
+            int leader = JSON.readTree(one.ask("STATE events")).get("leader_node").asInt();
+            // Later entries push it out of the write buffer.
+            for (int i = 0; i < 40; i++) {
+                assertThat(one.ask("PUT events " + "x".repeat(60_000))).isEqualTo("OK");
+            }
+            assertThat(flip(leader)).as("files with the entry").isPositive();
+
+            assertThat(one.ask("GET events")).isEqualTo("OK " + ENTRY);
+
+            await().atMost(PATIENCE).ignoreExceptions().until(() -> isWhole(leader));
+            await().atMost(PATIENCE).until(() -> holders(one).size() == 3);
         }
     }
 

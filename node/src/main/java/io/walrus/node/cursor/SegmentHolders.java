@@ -3,9 +3,15 @@ package io.walrus.node.cursor;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Which nodes can be asked for the entries of a segment. Pure. */
 public final class SegmentHolders {
@@ -29,5 +35,28 @@ public final class SegmentHolders {
             holders.add(0, self);
         }
         return holders;
+    }
+
+    /** Whether its leader seals the segment when it finds damage, so that others can serve it. */
+    public static boolean endsOnDamage(SegmentMetadata segment) {
+        return segment.state() == SegmentState.OPEN && segment.isReplicated();
+    }
+
+    /** Makes a read that finds damage in such a segment retryable. */
+    public static <T> CompletionStage<T> retryOnDamage(
+            SegmentMetadata segment, CompletionStage<T> read) {
+        return endsOnDamage(segment)
+                ? read.exceptionallyCompose(
+                        failure -> CompletableFuture.failedStage(retryable(failure)))
+                : read;
+    }
+
+    private static Throwable retryable(Throwable failure) {
+        Reply.Err err = Refusals.of(failure);
+        return err.code() == ErrorCode.DAMAGED
+                ? new RefusedException(
+                        ErrorCode.NO_LEADER,
+                        err.message() + "; try again, another replica takes over")
+                : failure;
     }
 }

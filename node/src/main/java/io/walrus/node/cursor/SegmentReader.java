@@ -56,8 +56,7 @@ public final class SegmentReader implements TopicEntries.Segments {
             return CompletableFuture.failedFuture(new RefusedException(lost(segment, known.get())));
         }
         StoredSegment held = StoredSegment.find(view, segment).orElseThrow();
-        return unlessRemoved(
-                held,
+        CompletionStage<List<Buffer>> entries =
                 first(
                         segment,
                         SegmentHolders.of(view, known.get(), self.nodeId()),
@@ -65,10 +64,11 @@ public final class SegmentReader implements TopicEntries.Segments {
                                 store.read(held, offset, entriesMax, bytesMax)
                                         .thenApply(Payloads::of),
                         new Command.Read(segment.topic(), segment.number(), offset, bytesMax),
-                        reply -> entriesOf(segment, reply, entriesMax)));
+                        reply -> entriesOf(segment, reply, entriesMax));
+        return unlessRemoved(held, SegmentHolders.retryOnDamage(known.get(), entries));
     }
 
-    /** What was removed while it was read fails somehow: who asks again goes on behind it. */
+    /** Makes a read retryable if retention removed its segment: the retry skips that segment. */
     private <T> CompletionStage<T> unlessRemoved(StoredSegment held, CompletionStage<T> found) {
         return found.exceptionallyCompose(
                 failure ->

@@ -11,6 +11,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
@@ -114,7 +115,7 @@ public final class Router {
                         metadata,
                         new GroupNode(this, metadata, rollover, cursors, reads),
                         System::currentTimeMillis);
-        store.whenDamaged(replication::replaceDamaged);
+        store.whenDamaged(this::onDamage);
         store.agreedCount(this::countOf);
         var sizes = new TopicSizes(self, metadata, store, peers);
         this.retention =
@@ -405,6 +406,18 @@ public final class Router {
                     .map(open -> new SegmentId(topic.name(), open.number()))
                     .filter(segment -> store.isStopped(StoredSegment.of(topic, segment.number())))
                     .ifPresent(rollover::start);
+        }
+    }
+
+    /** Other replicas serve and repair only sealed segments, so damage ends an open one. */
+    private void onDamage(StoredSegment segment) {
+        if (segment.knownIn(metadata.view())
+                .filter(SegmentHolders::endsOnDamage)
+                .filter(self::opened)
+                .isPresent()) {
+            rollover.start(segment.id()).thenRun(() -> replication.replaceDamaged(segment));
+        } else {
+            replication.replaceDamaged(segment);
         }
     }
 
