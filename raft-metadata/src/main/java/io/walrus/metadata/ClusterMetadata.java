@@ -152,6 +152,18 @@ public record ClusterMetadata(
         return Math.min(nodes.size(), asked > 0 ? asked : replicationFactor);
     }
 
+    /** The number of replicas that a new topic asks for: a group's follows its topic; else 0. */
+    public int inheritedReplicas(String name) {
+        return GroupTopic.of(name)
+                .flatMap(
+                        group ->
+                                topics.values().stream()
+                                        .filter(topic -> topic.id() == group.topicId())
+                                        .findFirst())
+                .map(TopicMetadata::replicas)
+                .orElse(0);
+    }
+
     /** How much is kept of that topic. */
     public RetentionRule retentionOf(TopicMetadata topic) {
         return topic.retention().orElse(retention);

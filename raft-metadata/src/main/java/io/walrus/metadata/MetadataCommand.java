@@ -12,7 +12,10 @@ import java.util.Optional;
  */
 public sealed interface MetadataCommand {
 
-    /** Name of the one topic that it can change; empty if it is about nodes, or about nothing. */
+    /**
+     * Name of the one topic that it can change, its groups aside; empty if it is about nodes, or
+     * about nothing.
+     */
     default Optional<String> about() {
         return Optional.empty();
     }

@@ -27,8 +27,10 @@ final class TopicCommands {
         if (state.topics().containsKey(command.name())) {
             return Commands.unchanged(state);
         }
+        int replicas = state.inheritedReplicas(command.name());
         Optional<Transition> misplaced =
-                SegmentCommands.checkPlacement(state, state.replicasOf(0), command.placement());
+                SegmentCommands.checkPlacement(
+                        state, state.replicasOf(replicas), command.placement());
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
@@ -39,7 +41,8 @@ final class TopicCommands {
                 ClusterMetadata.with(
                         state.topics(),
                         command.name(),
-                        TopicMetadata.begun(command.name(), state.version(), first));
+                        TopicMetadata.begun(command.name(), state.version(), first)
+                                .withReplicas(replicas));
         return Commands.changed(
                 state.withTopics(topics, command.placement().leader(), state.epochFloor()));
     }
@@ -183,7 +186,21 @@ final class TopicCommands {
         }
         return topic.replicas() == command.replicas()
                 ? Commands.unchanged(state)
-                : Commands.changed(state.withTopic(topic.withReplicas(command.replicas())));
+                : Commands.changed(withReplicas(state, topic, command.replicas()));
+    }
+
+    /** Sets the number for a topic and for the state topics of its groups. */
+    private static ClusterMetadata withReplicas(
+            ClusterMetadata state, TopicMetadata topic, int replicas) {
+        ClusterMetadata next = state.withTopic(topic.withReplicas(replicas));
+        for (TopicMetadata other : state.topics().values()) {
+            if (GroupTopic.of(other.name())
+                    .filter(group -> group.topicId() == topic.id())
+                    .isPresent()) {
+                next = next.withTopic(other.withReplicas(replicas));
+            }
+        }
+        return next;
     }
 
     /** Null if there is no such topic, or only another one that was given its name later. */

@@ -144,6 +144,27 @@ final class ReplicaRulesTest {
         assertThat(state.replicasOf(state.topic("logs").orElseThrow())).isEqualTo(2);
     }
 
+    @Test
+    void groupsFollowTheNumberOfTheirTopic() {
+        applied(new CreateTopic("logs", ALL));
+        long id = state.topic("logs").orElseThrow().id();
+        String early = new GroupTopic(id, "early").name();
+        String late = new GroupTopic(id, "late").name();
+        String ofAnotherTopic = new GroupTopic(10 * id, "early").name();
+        applied(new CreateTopic(early, ALL));
+        applied(new CreateTopic(ofAnotherTopic, ALL));
+
+        applied(new SetReplicas("logs", id, 2));
+        applied(new CreateTopic(late, ALL));
+
+        assertThat(state.topics().values())
+                .filteredOn(topic -> topic.replicas() == 2)
+                .extracting(TopicMetadata::name)
+                .containsExactly(early, late, "logs");
+        applied(new SetReplicas("logs", id, 0));
+        assertThat(state.topics().values()).allMatch(topic -> topic.replicas() == 0);
+    }
+
     private SegmentMetadata first() {
         return state.segment(FIRST).orElseThrow();
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -96,8 +97,10 @@ final class TopicChanges {
                     new Outcome.Refused(
                             RefusalCode.NO_LEADER, "a node that takes new topics", "none"));
         }
+        ClusterMetadata view = metadata.view();
         Placement placement =
-                ReplicaPlacement.first(metadata.view(), 0, leader.getAsInt(), liveNodes.get());
+                ReplicaPlacement.first(
+                        view, view.inheritedReplicas(topic), leader.getAsInt(), liveNodes.get());
         return metadata.propose(new MetadataCommand.CreateTopic(topic, placement))
                 .thenApply(
                         outcome -> {

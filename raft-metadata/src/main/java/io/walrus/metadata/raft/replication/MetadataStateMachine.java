@@ -126,7 +126,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     private void publish(ClusterMetadata before, ClusterMetadata next, MetadataCommand command) {
         boolean isAboutNodes =
                 next.nodes() != before.nodes() || next.draining() != before.draining();
-        if (isAboutNodes) {
+        if (isAboutNodes || command instanceof MetadataCommand.SetReplicas) {
             published.publish(next);
         } else {
             published.publish(
