@@ -18,6 +18,7 @@ import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.Readers;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
@@ -65,6 +66,7 @@ public final class Router {
     private final LongSupplier clockNanos;
     private final Replication replication;
     private final ReplicaMonitor replicaMonitor;
+    private final UnreplicatedSegments unreplicated;
     private final Rollover rollover;
     private final TopicChanges changes;
     private final TopicLookup lookup;
@@ -106,6 +108,7 @@ public final class Router {
         this.rollover = new Rollover(self, metadata, store, cursors, replication, liveNodes);
         this.replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
+        this.unreplicated = new UnreplicatedSegments(self, metadata, store, rollover);
         this.lookup = new TopicLookup(metadata);
         this.changes = new TopicChanges(metadata, liveNodes, options.topicsMax());
         this.longPolls = new LongPolls(self, metadata, store, peers, cursors, clockNanos);
@@ -347,6 +350,7 @@ public final class Router {
         }
         removed.onChange(change);
         transfer.onChange(change);
+        unreplicated.onChange(change);
         change.topics()
                 .ifPresentOrElse(
                         some -> {
@@ -376,6 +380,7 @@ public final class Router {
         cursors.settle();
         rollover.retry();
         replicaMonitor.tick();
+        unreplicated.proceed();
         transfer.proceed();
         flush();
         appends.expire();

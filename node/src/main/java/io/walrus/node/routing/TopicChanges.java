@@ -10,6 +10,7 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.segment.NextLeader;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
@@ -20,6 +21,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -28,6 +30,11 @@ import java.util.function.Supplier;
  * blocks.
  */
 final class TopicChanges {
+
+    /** Five seconds in all, which is less than a client waits for its reply. */
+    private static final int ROLLOVER_CHECKS_MAX = 250;
+
+    private static final long ROLLOVER_CHECK_MILLIS = 20;
 
     private final MetadataService metadata;
     private final Supplier<Set<Integer>> liveNodes;
@@ -172,11 +179,27 @@ final class TopicChanges {
     private void setReplicas(MetadataCommand.SetReplicas set, Consumer<Reply> answer) {
         metadata.propose(set)
                 .thenAccept(
-                        outcome ->
-                                answer.accept(
-                                        outcome.isApplied()
-                                                ? Reply.ok()
-                                                : Refusals.of(outcome, "the same again is safe")));
+                        outcome -> {
+                            if (outcome.isApplied()) {
+                                whenReplicated(
+                                        ROLLOVER_CHECKS_MAX, () -> answer.accept(Reply.ok()));
+                            } else {
+                                answer.accept(Refusals.of(outcome, "the same again is safe"));
+                            }
+                        });
+    }
+
+    /** Waits for the leaders to roll over, so that the client's next ack comes from two disks. */
+    private void whenReplicated(int checksLeft, Runnable goOn) {
+        ClusterMetadata view = metadata.view();
+        if (checksLeft == 0
+                || view.topics().values().stream()
+                        .noneMatch(topic -> UnreplicatedSegments.hasOne(view, topic))) {
+            goOn.run();
+        } else {
+            CompletableFuture.delayedExecutor(ROLLOVER_CHECK_MILLIS, TimeUnit.MILLISECONDS)
+                    .execute(() -> whenReplicated(checksLeft - 1, goOn));
+        }
     }
 
     private boolean isKnown(String topic) {
