@@ -1,6 +1,9 @@
 package io.walrus.cli;
 
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,10 +15,19 @@ import picocli.CommandLine.Spec;
         name = "leave",
         description = {
             "Have the node at --addr hand over, leave its cluster and stop.",
-            "What too few others have is copied first; if that takes long, ask again."
+            "Wait until it has copied the segments that too few other nodes have."
         },
         mixinStandardHelpOptions = true)
 final class NodeLeaveCommand implements Runnable {
+
+    /** The node's refusal while it copies; a reason in brackets means that a copy failed. */
+    private static final Pattern COPYING =
+            Pattern.compile("still has to copy (\\d+) segments to others( \\()?");
+
+    /** For each segment; the next try resumes its copy. */
+    private static final int FAILURES_MAX = 5;
+
+    private static final int PAUSE_MILLIS = 200;
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
@@ -28,7 +40,24 @@ final class NodeLeaveCommand implements Runnable {
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
-        root.connect(spec.commandLine(), server).call(new Command.Leave(force));
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        String left = "";
+        int failures = 0;
+        while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {
+            Matcher copying = COPYING.matcher(err.message());
+            if (!copying.find()) {
+                throw ServerConnection.refused(err);
+            }
+            if (!copying.group(1).equals(left)) {
+                left = copying.group(1);
+                failures = 0;
+                root.note("segments left to copy: " + left);
+            }
+            if (copying.group(2) != null && ++failures == FAILURES_MAX) {
+                throw ServerConnection.refused(err);
+            }
+            connection.pause(PAUSE_MILLIS);
+        }
         root.note("OK, it has left and stops");
     }
 }

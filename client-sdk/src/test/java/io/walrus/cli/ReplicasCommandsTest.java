@@ -3,7 +3,9 @@ package io.walrus.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Setting how many replicas there are, and seeing which. */
@@ -73,6 +75,43 @@ class ReplicasCommandsTest extends CliAtServer {
         assertThat(run("topic", "create", "t", "--replicas", "many").errLines().get(0))
                 .isEqualTo("walrus: replicas is a number; came: many");
         assertThat(server.received()).isEmpty();
+    }
+
+    @Test
+    void leaveWaitsForTheCopiesAndPrintsWhatIsLeft() {
+        var replies =
+                List.of(copying(2, ""), copying(2, ""), copying(1, ""), Reply.ok()).iterator();
+        useServer(request -> replies.next());
+
+        CliRun run = leave();
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.errLines())
+                .containsExactly(
+                        "segments left to copy: 2",
+                        "segments left to copy: 1",
+                        "OK, it has left and stops");
+    }
+
+    @Test
+    void leaveFailsWhenACopyKeepsFailing() {
+        useServer(request -> copying(2, " (no other node is live)"));
+
+        CliRun run = leave();
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
+        assertThat(run.err()).contains("ERR NO_LEADER", "no other node is live");
+    }
+
+    private CliRun leave() {
+        return new CliRun().with(new NodeLeaveCommand()).run("leave", "--addr", server.address());
+    }
+
+    private static Reply copying(int segments, String failure) {
+        return new Reply.Err(
+                ErrorCode.NO_LEADER,
+                "node 3 still has to copy %d segments to others%s; it leads nothing more"
+                        .formatted(segments, failure));
     }
 
     @Test

@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What was acknowledged is there when a node is lost, disk included. */
 final class ReplicasTest {
@@ -121,9 +123,12 @@ final class ReplicasTest {
         }
     }
 
-    @Test
-    void nodeThatLeavesHasItsEntriesCopiedFirst() {
-        try (ThreeNodes three = start(draft -> draft.replicas = 2)) {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void nodeThatLeavesHasItsEntriesCopiedFirst(int replicas) {
+        try (ThreeNodes three = start(draft -> {});
+                RawClient raw = three.connect(1)) {
+            assertThat(raw.ask("FACTOR " + replicas)).isEqualTo("OK");
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
             putAll(client, 0, 1_000);
