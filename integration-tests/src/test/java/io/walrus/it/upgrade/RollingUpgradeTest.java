@@ -141,6 +141,43 @@ class RollingUpgradeTest {
                                 (System.nanoTime() - startNanos) / 1_000_000_000));
     }
 
+    @Test
+    void upgradedClusterGetsReplicasOfWhatTheReleasedVersionWrote() throws IOException {
+        String topic = TOPICS.get(0);
+        try (var nodes =
+                FaultyCluster.start(
+                        3, dir, NodesUnderTest.smallSegments(50, 200), ReleasedJar.path())) {
+            cluster = nodes;
+            await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
+            assertThat(cluster.ask(1, "PUT " + topic + " old")).isEqualTo("OK");
+            int writer = state(1, topic).getInteger("leader_node");
+
+            upgrade(1);
+            upgrade(2);
+            assertThat(cluster.ask(1, "FACTOR 3")).startsWith("ERR ");
+            assertThat(state(1, topic).getInteger("replicas_wanted")).isEqualTo(1);
+            upgrade(3);
+            await().atMost(WAIT).until(() -> cluster.ask(1, "FACTOR 3").equals("OK"));
+            await().atMost(WAIT)
+                    .until(() -> state(1, topic).getJsonObject("missing_replicas").isEmpty());
+            cluster.kill(writer);
+
+            await().atMost(WAIT)
+                    .until(
+                            () ->
+                                    cluster.ask(writer % 3 + 1, "FETCH " + topic + " 1 0")
+                                            .equals("OK 1 old"));
+            cluster.passed();
+        }
+    }
+
+    private void upgrade(int node) {
+        assertThat(cluster.terminate(node)).isEqualTo(STOPPED);
+        cluster.install(node, WalrusJar.path());
+        cluster.launch(node);
+        cluster.awaitReady(node);
+    }
+
     private void check(History history) throws IOException {
         Files.write(
                 dir.resolve("history.txt"),
