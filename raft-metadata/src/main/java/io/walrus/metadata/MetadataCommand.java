@@ -310,7 +310,7 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Moves a named cursor of that life of a topic forward, or makes it; the same place again
+     * Moves a named cursor of the topic with that id forward, or makes it; the same place again
      * changes nothing.
      */
     record CommitCursor(String topic, long topicId, String name, CursorPosition place)
@@ -328,8 +328,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Moves a named cursor of that life of a topic from one place to another, back as well: refused
-     * unless it stands at the one or, as after the same command, at the other already.
+     * Moves a named cursor of the topic with that id from one place to another, back as well:
+     * refused unless it stands at the one or, as after the same command, at the other already.
      */
     record MoveCursor(
             String topic, long topicId, String name, CursorPosition from, CursorPosition to)
@@ -347,7 +347,7 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** Sets what the shared cursor of that life of a topic promises; the same again is fine. */
+    /** Sets what the shared cursor of the topic with that id promises; the same again is fine. */
     record SetReads(String topic, long topicId, ReadRule rule) implements MetadataCommand {
         public SetReads {
             Objects.requireNonNull(topic, "topic");
@@ -365,7 +365,7 @@ public sealed interface MetadataCommand {
      * the background.
      *
      * @param topic the topic, or empty for all topics that say nothing themselves
-     * @param topicId which life of the topic; 0 without one
+     * @param topicId the id of the topic; 0 without one
      * @param replicas 1 to {@value ClusterMetadata#REPLICAS_MAX}; 0 for a topic: as many as the
      *     cluster says
      */
@@ -417,7 +417,7 @@ public sealed interface MetadataCommand {
      * Sets how much is kept; nothing is removed by that alone.
      *
      * @param topic the topic, or empty for all topics that say nothing themselves
-     * @param topicId which life of the topic; 0 without one
+     * @param topicId the id of the topic; 0 without one
      * @param rule the rule; empty for a topic: what the cluster says
      */
     record SetRetention(String topic, long topicId, Optional<RetentionRule> rule)
@@ -439,7 +439,7 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Removes the oldest segments of that life of a topic for good. Refused if one of them is not
+     * Removes the oldest segments of the topic with that id for good. Refused if one of them is not
      * sealed, if the topic's rule is another one by now, or if that keeps what is unread and a
      * named cursor stands in them.
      *

@@ -47,19 +47,19 @@ final class NodeCommands {
             return Commands.refused(
                     state, RefusalCode.TOO_LATE, "boot >= " + before.boot(), node.boot());
         }
-        boolean isSameLife =
+        boolean isSameBoot =
                 before != null
                         && before.storeId().equals(node.storeId())
                         && before.boot() == node.boot();
         return Commands.changed(
                 state.withNodes(
                         ClusterMetadata.with(state.nodes(), node.id(), node),
-                        isSameLife ? state.draining() : state.drainingWithout(node.id())));
+                        isSameBoot ? state.draining() : state.drainingWithout(node.id())));
     }
 
     static Transition drain(ClusterMetadata state, DrainNode command) {
         int id = command.nodeId();
-        return notInLife(state, id, command.storeId(), command.boot())
+        return checkBoot(state, id, command.storeId(), command.boot())
                 .orElseGet(
                         () ->
                                 state.isDraining(id)
@@ -71,7 +71,7 @@ final class NodeCommands {
 
     static Transition undrain(ClusterMetadata state, UndrainNode command) {
         int id = command.nodeId();
-        return notInLife(state, id, command.storeId(), command.boot())
+        return checkBoot(state, id, command.storeId(), command.boot())
                 .orElseGet(
                         () ->
                                 state.isDraining(id)
@@ -82,7 +82,7 @@ final class NodeCommands {
     }
 
     /** A refusal unless the node is registered with that store in that boot. */
-    private static Optional<Transition> notInLife(
+    private static Optional<Transition> checkBoot(
             ClusterMetadata state, int nodeId, String storeId, long boot) {
         NodeMetadata node = state.nodes().get(nodeId);
         if (node == null) {

@@ -17,7 +17,7 @@ final class RetentionCommands {
                     ? Commands.unchanged(state)
                     : Commands.changed(state.withRetention(rule));
         }
-        TopicMetadata topic = TopicCommands.inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = TopicCommands.topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
         }
@@ -31,7 +31,7 @@ final class RetentionCommands {
      * rule or a cursor that was moved back, makes the conclusion void.
      */
     static Transition remove(ClusterMetadata state, RemoveSegments command) {
-        TopicMetadata topic = TopicCommands.inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = TopicCommands.topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
         }

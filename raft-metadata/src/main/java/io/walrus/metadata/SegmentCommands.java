@@ -207,8 +207,8 @@ final class SegmentCommands {
     }
 
     /**
-     * Likewise for the segment behind another one. Who led that one may keep the topic though it
-     * drains: it says so itself, where nobody else is there to take it.
+     * Likewise for the segment behind another one. Its leader may keep the topic while it drains,
+     * and does so if no other node can take it.
      */
     private static Optional<Transition> checkNext(
             ClusterMetadata state, TopicMetadata topic, SegmentMetadata before, Placement next) {

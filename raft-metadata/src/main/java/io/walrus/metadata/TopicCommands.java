@@ -98,7 +98,7 @@ final class TopicCommands {
     }
 
     static Transition commit(ClusterMetadata state, CommitCursor command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -132,7 +132,7 @@ final class TopicCommands {
     }
 
     static Transition move(ClusterMetadata state, MoveCursor command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -165,7 +165,7 @@ final class TopicCommands {
     }
 
     static Transition setReads(ClusterMetadata state, SetReads command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -180,7 +180,7 @@ final class TopicCommands {
                     ? Commands.unchanged(state)
                     : Commands.changed(state.withReplicationFactor(command.replicas()));
         }
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -204,7 +204,7 @@ final class TopicCommands {
     }
 
     /** Null if there is no such topic, or only another one that was given its name later. */
-    static TopicMetadata inLife(ClusterMetadata state, String name, long id) {
+    static TopicMetadata topicWithId(ClusterMetadata state, String name, long id) {
         TopicMetadata topic = state.topics().get(name);
         return topic != null && topic.id() == id ? topic : null;
     }

@@ -284,11 +284,11 @@ final class ClusterMetadataTest {
     }
 
     @Test
-    void drainingEndsWithItsUndoAndWithTheNodesLife() {
+    void drainingEndsWithItsUndoAndWithTheNodesBoot() {
         founded();
         applied(new DrainNode(1, "store-1", 1));
         applied(new RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "store-1", 1), ""));
-        assertThat(state.isDraining(1)).as("new addresses in the same life").isTrue();
+        assertThat(state.isDraining(1)).as("new addresses in the same boot").isTrue();
         assertThat(applied(new UndrainNode(1, "store-1", 1)).changed()).isTrue();
         assertThat(applied(new UndrainNode(1, "store-1", 1)).changed()).isFalse();
         applied(new CreateTopic("one", Placement.single(1)));

@@ -21,12 +21,12 @@ enum MetricName {
             "append",
             Type.HISTOGRAM,
             "seconds",
-            "From the hand-over of entries to the storage until their ack"),
+            "Time from queueing an append for storage until its ack"),
     APPENDS_FAILED(
             "appends.failed",
             Type.COUNTER,
             "",
-            "Hand-overs that were refused or whose outcome is unknown; what goes on to the next"
+            "Appends that were refused or whose outcome is unknown; what goes on to the next"
                     + " segment does not count"),
     FENCED_WRITES(
             "writes.fenced",

@@ -3,7 +3,7 @@ package io.walrus.node.observe;
 /**
  * Something that happened, as this node saw it.
  *
- * @param number grows by one with each event of this node's life
+ * @param number grows by one with each event since this node started
  * @param millis wall-clock time at this node, in milliseconds since 1970
  * @param kind a stable word: {@code rollover}, {@code failover}, {@code recovery} and so on
  * @param topic the topic it is about; empty if none

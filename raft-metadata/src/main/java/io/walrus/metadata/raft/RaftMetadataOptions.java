@@ -284,7 +284,7 @@ public final class RaftMetadataOptions {
         return allowInsecure;
     }
 
-    /** Whether a port that strangers can reach may be opened without a secret; default no. */
+    /** Whether a port that other hosts can reach may be opened without a secret; default no. */
     public RaftMetadataOptions allowInsecure(boolean value) {
         allowInsecure = value;
         return this;

@@ -120,6 +120,6 @@ final class RepeatedHelloTest {
         }
 
         @Override
-        public void strangerCalled(Hello stranger) {}
+        public void foreignMemberCalled(Hello foreignMember) {}
     }
 }

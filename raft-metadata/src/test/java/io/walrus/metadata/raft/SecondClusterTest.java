@@ -73,7 +73,7 @@ final class SecondClusterTest {
     }
 
     @Test
-    void aFounderThatHasATopicGoesOnWhateverStrangersTakeItFor() {
+    void aFounderThatHasATopicGoesOnWhateverForeignMembersTakeItFor() {
         startThree();
         RaftMetadataOptions second = members.options(2);
         RaftMetadataOptions third = members.options(3);

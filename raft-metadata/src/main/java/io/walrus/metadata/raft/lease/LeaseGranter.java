@@ -262,7 +262,7 @@ public final class LeaseGranter {
         return leads() ? live(published.view(), clock.getAsLong()) : new TreeSet<>();
     }
 
-    /** Who drains is alive, but no place for new segments. */
+    /** A draining node is alive, but gets no new segments. */
     private SortedSet<Integer> live(ClusterMetadata view, long nowNanos) {
         SortedSet<Integer> live = leases.live(view.nodes().keySet(), nowNanos);
         live.removeAll(view.draining());

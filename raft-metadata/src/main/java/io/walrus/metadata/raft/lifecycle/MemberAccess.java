@@ -15,14 +15,14 @@ import java.util.function.Supplier;
  * about the caller.
  *
  * @param onMoved hears of a member that says hello from a new address, on any thread
- * @param onStranger hears of a member of another cluster, likewise
+ * @param onForeignMember hears of a member of another cluster, likewise
  */
 record MemberAccess(
         Supplier<Hello.Self> identity,
         PublishedView published,
         KnownMembers members,
         Consumer<KnownMembers.Known> onMoved,
-        Consumer<Hello> onStranger)
+        Consumer<Hello> onForeignMember)
         implements MemberPolicy {
 
     @Override
@@ -74,7 +74,7 @@ record MemberAccess(
     }
 
     @Override
-    public void strangerCalled(Hello stranger) {
-        onStranger.accept(stranger);
+    public void foreignMemberCalled(Hello foreignMember) {
+        onForeignMember.accept(foreignMember);
     }
 }

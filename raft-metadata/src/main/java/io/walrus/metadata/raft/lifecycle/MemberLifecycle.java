@@ -73,7 +73,7 @@ public final class MemberLifecycle {
     private final MemberDirectory directory;
     private final MemberPort port;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private final ForeignClusterGuard strangers;
+    private final ForeignClusterGuard foreignMembers;
     private final KnownMembers members;
     private volatile StoreIdentity identity;
     private volatile ClusterMember member;
@@ -91,7 +91,7 @@ public final class MemberLifecycle {
         this.threads = new MemberThreads(options.nodeId());
         this.executor = threads.owner();
         this.published = new PublishedView(executor, threads.callbacks());
-        this.strangers = new ForeignClusterGuard(options.nanoClock());
+        this.foreignMembers = new ForeignClusterGuard(options.nanoClock());
         this.members = new KnownMembers(threads.work(), published);
         this.port =
                 new MemberPort(
@@ -101,7 +101,7 @@ public final class MemberLifecycle {
                                 published,
                                 members,
                                 this::moved,
-                                stranger -> executor.execute(() -> judge(stranger))),
+                                foreignMember -> executor.execute(() -> judge(foreignMember))),
                         options.sharedSecret(),
                         executor.timer(),
                         threads.work(),
@@ -384,8 +384,8 @@ public final class MemberLifecycle {
     }
 
     /**
-     * Who was a member once is let in again only if somebody to join is named: else who was removed
-     * would come back by being started.
+     * A former member joins again only if it has an address to join. Otherwise a restart would
+     * bring a removed node back.
      */
     private boolean mayAskToBeLetIn() {
         return identity.stage() != StoreIdentity.Stage.MEMBER
@@ -419,12 +419,14 @@ public final class MemberLifecycle {
     }
 
     /** What starts cannot be stopped yet, and is not ready yet either. */
-    private void judge(Hello stranger) {
+    private void judge(Hello foreignMember) {
         if (starting) {
-            executor.later(LOOK_AGAIN_MILLIS, () -> judge(stranger));
+            executor.later(LOOK_AGAIN_MILLIS, () -> judge(foreignMember));
             return;
         }
-        strangers.heard(stranger, verdict(), self(), address).ifPresent(this::endAsSecond);
+        foreignMembers
+                .heard(foreignMember, verdict(), self(), address)
+                .ifPresent(this::endAsSecond);
     }
 
     private void endAsSecond(SecondClusterException why) {

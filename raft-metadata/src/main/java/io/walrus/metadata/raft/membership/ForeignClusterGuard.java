@@ -60,26 +60,26 @@ public final class ForeignClusterGuard {
      * Why this member has to stop, if it has to; else the log says what was heard, now and then.
      */
     public Optional<SecondClusterException> heard(
-            Hello stranger, Verdict verdict, Hello.Self self, String address) {
+            Hello foreignMember, Verdict verdict, Hello.Self self, String address) {
         if (verdict == Verdict.END) {
             return Optional.of(
                     new SecondClusterException(
                             self.nodeId(),
                             address,
-                            stranger.clusterId(),
-                            stranger.nodeId(),
-                            stranger.address()));
+                            foreignMember.clusterId(),
+                            foreignMember.nodeId(),
+                            foreignMember.address()));
         }
         long now = clock.getAsLong();
         if (verdict == Verdict.GO_ON && (!isTold || now - toldNanos > TOLD_EVERY_NANOS)) {
             isTold = true;
             toldNanos = now;
-            tell(stranger, self, address);
+            tell(foreignMember, self, address);
         }
         return Optional.empty();
     }
 
-    private static void tell(Hello stranger, Hello.Self self, String address) {
+    private static void tell(Hello foreignMember, Hello.Self self, String address) {
         LOG.log(
                 System.Logger.Level.WARNING,
                 "node {0} of cluster {1}, at {2}, calls {3} as the address of a member. This node"
@@ -87,9 +87,9 @@ public final class ForeignClusterGuard {
                         + " of theirs and lost its directory, there are two clusters now: stop it,"
                         + " and start it with an empty directory and {2} to join. If it never was,"
                         + " remove the node that they miss from cluster {1}",
-                stranger.nodeId(),
-                stranger.clusterId(),
-                stranger.address(),
+                foreignMember.nodeId(),
+                foreignMember.clusterId(),
+                foreignMember.address(),
                 address,
                 self.clusterId());
     }

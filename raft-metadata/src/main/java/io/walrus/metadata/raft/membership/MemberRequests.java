@@ -239,7 +239,7 @@ public final class MemberRequests {
                 .whenComplete((outcome, failure) -> tell(result, outcome, failure));
     }
 
-    /** Who has left hears of no leader any more; the others still do. */
+    /** A node that has left no longer hears from the leader; the other members do. */
     private Optional<String> anyOther() {
         List<String> others =
                 published.view().nodes().values().stream()

@@ -25,9 +25,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Whether this node still belongs to its cluster. Who was removed is told so by nobody: no leader
- * talks to it any more, and it would wait for one for ever. So a member that has heard of no leader
- * for a while asks the members it knows, one after the other.
+ * Whether this node still belongs to its cluster. Nobody notifies a removed node: no leader talks
+ * to it any more, and it would wait for one for ever. So a member that has heard of no leader for a
+ * while asks the members it knows, one after the other.
  *
  * <p>Only a leader that a majority confirms answers, out of a state that is then as new as the
  * question: a member that lags behind passes the question on, and one that is cut off says nothing.

@@ -40,7 +40,7 @@ public final class PendingRequests {
                                 question.accept(answer);
                             }
                         });
-        // Who closes sees this question, or it is seen here that somebody has closed.
+        // Either the closing thread sees this request, or this thread sees the close.
         if (!isOffered || isClosed) {
             end.accept(answer);
         }

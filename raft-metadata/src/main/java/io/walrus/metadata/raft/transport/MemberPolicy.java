@@ -16,7 +16,7 @@ public interface MemberPolicy {
     void heard(Hello hello);
 
     /** A member of another cluster has called, proved itself, and was refused. */
-    void strangerCalled(Hello stranger);
+    void foreignMemberCalled(Hello foreignMember);
 
     /** What a proved hello is good for. */
     enum Access {

@@ -117,10 +117,10 @@ final class PortSession {
                         codec.encode("hello", answer)));
     }
 
-    /** Who is in no cluster yet is looking for one, and says nothing about this address. */
-    private void tellOfMember(Hello stranger) {
-        if (!stranger.clusterId().isEmpty()) {
-            policy.strangerCalled(stranger);
+    /** A caller without a cluster is looking for one, so it is not a foreign member. */
+    private void tellOfMember(Hello foreignMember) {
+        if (!foreignMember.clusterId().isEmpty()) {
+            policy.foreignMemberCalled(foreignMember);
         }
     }
 

@@ -40,7 +40,7 @@ final class PortTest {
     private final List<MemberThreads> threads = new ArrayList<>();
     private final List<MemberPort> ports = new ArrayList<>();
     private final Map<String, MemberPolicy.Access> accesses = new ConcurrentHashMap<>();
-    private final List<String> strangers = new CopyOnWriteArrayList<>();
+    private final List<String> foreignMembers = new CopyOnWriteArrayList<>();
     private MemberPort server;
     private String address;
 
@@ -129,9 +129,9 @@ final class PortTest {
         accesses.put("two", MemberPolicy.Access.STRANGER);
         assertFails(port("two", "e", "other"), "echo", PortException.Kind.NOT_SENT, "secret");
         assertFails(port("two", "", "secret"), "echo", PortException.Kind.NOT_SENT, "cluster");
-        assertThat(strangers).isEmpty();
+        assertThat(foreignMembers).isEmpty();
         assertFails(port("two", "d", "secret"), "echo", PortException.Kind.NOT_SENT, "cluster");
-        assertThat(strangers).containsExactly("d");
+        assertThat(foreignMembers).containsExactly("d");
     }
 
     @Test
@@ -313,8 +313,8 @@ final class PortTest {
                     public void heard(Hello hello) {}
 
                     @Override
-                    public void strangerCalled(Hello stranger) {
-                        strangers.add(stranger.clusterId());
+                    public void foreignMemberCalled(Hello foreignMember) {
+                        foreignMembers.add(foreignMember.clusterId());
                     }
                 };
         MemberPort port =
