@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What was acknowledged is there when a node is lost, disk included. */
 final class ReplicasTest {
@@ -121,9 +123,12 @@ final class ReplicasTest {
         }
     }
 
-    @Test
-    void nodeThatLeavesHasItsEntriesCopiedFirst() {
-        try (ThreeNodes three = start(draft -> draft.replicas = 2)) {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void nodeThatLeavesHasItsEntriesCopiedFirst(int replicas) {
+        try (ThreeNodes three = start(draft -> {});
+                RawClient raw = three.connect(1)) {
+            assertThat(raw.ask("FACTOR " + replicas)).isEqualTo("OK");
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
             putAll(client, 0, 1_000);
@@ -159,6 +164,50 @@ final class ReplicasTest {
             WalrusClient again = three.node(2).client();
             putAll(again, 500, 600);
             assertThat(takeAll(again, 500)).isEqualTo(numbers(100, 600));
+        }
+    }
+
+    @Test
+    void topicGoesOnWithoutALiveFollowerThatStoresNothing() {
+        try (ThreeNodes three = start(draft -> draft.replicas = 2)) {
+            WalrusClient client = three.node(1).client();
+            await(client.register(TOPIC));
+            putAll(client, 0, 10);
+            sealAtOneFollower(three, 10);
+
+            putAll(client, 10, 20);
+
+            assertThat(takeAll(client, 20)).isEqualTo(numbers(0, 20));
+        }
+    }
+
+    @Test
+    void leaderReportsAFollowerThatLags() {
+        try (ThreeNodes three = start(draft -> {})) {
+            WalrusClient client = three.node(1).client();
+            await(client.register(TOPIC));
+            untilAllHaveReplicas(three.node(1), 3);
+            putAll(client, 0, 10);
+            sealAtOneFollower(three, 10);
+
+            putAll(client, 10, 20);
+
+            try (RawClient leader = three.connect(leader(three.node(1)))) {
+                Awaitility.await()
+                        .until(() -> leader.ask("METRICS").contains("\"lagging_segments\":1"));
+            }
+        }
+    }
+
+    /** The follower stays live and refuses further entries, as it does with a full disk. */
+    private static void sealAtOneFollower(ThreeNodes three, int count) {
+        ClusterMetadata view = three.node(1).view();
+        SegmentMetadata open = view.topic(TOPIC).orElseThrow().lastSegment();
+        String token = PeerToken.of(view.clusterId(), three.node(1).options().clusterSecret());
+        String copy = "COPY %s %d %d %d".formatted(TOPIC, open.number(), count, open.leaderNode());
+        try (RawClient follower = three.connect(open.replicas().get(1))) {
+            assertThat(follower.ask("AUTH " + token)).isEqualTo("OK");
+            Awaitility.await().untilAsserted(() -> assertThat(follower.ask(copy)).isEqualTo("OK"));
         }
     }
 

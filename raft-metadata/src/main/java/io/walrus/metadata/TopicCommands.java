@@ -27,8 +27,10 @@ final class TopicCommands {
         if (state.topics().containsKey(command.name())) {
             return Commands.unchanged(state);
         }
+        int replicas = state.inheritedReplicas(command.name());
         Optional<Transition> misplaced =
-                SegmentCommands.checkPlacement(state, state.replicasOf(0), command.placement());
+                SegmentCommands.checkPlacement(
+                        state, state.replicasOf(replicas), command.placement());
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
@@ -39,7 +41,8 @@ final class TopicCommands {
                 ClusterMetadata.with(
                         state.topics(),
                         command.name(),
-                        TopicMetadata.begun(command.name(), state.version(), first));
+                        TopicMetadata.begun(command.name(), state.version(), first)
+                                .withReplicas(replicas));
         return Commands.changed(
                 state.withTopics(topics, command.placement().leader(), state.epochFloor()));
     }
@@ -95,7 +98,7 @@ final class TopicCommands {
     }
 
     static Transition commit(ClusterMetadata state, CommitCursor command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -129,7 +132,7 @@ final class TopicCommands {
     }
 
     static Transition move(ClusterMetadata state, MoveCursor command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -162,7 +165,7 @@ final class TopicCommands {
     }
 
     static Transition setReads(ClusterMetadata state, SetReads command) {
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
@@ -177,17 +180,31 @@ final class TopicCommands {
                     ? Commands.unchanged(state)
                     : Commands.changed(state.withReplicationFactor(command.replicas()));
         }
-        TopicMetadata topic = inLife(state, command.topic(), command.topicId());
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return gone(state, command.topic());
         }
         return topic.replicas() == command.replicas()
                 ? Commands.unchanged(state)
-                : Commands.changed(state.withTopic(topic.withReplicas(command.replicas())));
+                : Commands.changed(withReplicas(state, topic, command.replicas()));
+    }
+
+    /** Sets the number for a topic and for the state topics of its groups. */
+    private static ClusterMetadata withReplicas(
+            ClusterMetadata state, TopicMetadata topic, int replicas) {
+        ClusterMetadata next = state.withTopic(topic.withReplicas(replicas));
+        for (TopicMetadata other : state.topics().values()) {
+            if (GroupTopic.of(other.name())
+                    .filter(group -> group.topicId() == topic.id())
+                    .isPresent()) {
+                next = next.withTopic(other.withReplicas(replicas));
+            }
+        }
+        return next;
     }
 
     /** Null if there is no such topic, or only another one that was given its name later. */
-    static TopicMetadata inLife(ClusterMetadata state, String name, long id) {
+    static TopicMetadata topicWithId(ClusterMetadata state, String name, long id) {
         TopicMetadata topic = state.topics().get(name);
         return topic != null && topic.id() == id ? topic : null;
     }

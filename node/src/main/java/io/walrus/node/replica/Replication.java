@@ -96,6 +96,12 @@ public final class Replication implements Replicas {
         return copier.running();
     }
 
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        ReplicaSet set = open.get(segment);
+        return set == null ? List.of() : set.lagging();
+    }
+
     /** This node cannot read a part of its copy of a segment. */
     public void replaceDamaged(StoredSegment segment) {
         damaged.replace(segment);
@@ -135,12 +141,14 @@ public final class Replication implements Replicas {
         int needed = Math.min(known.ackQuorum(), view.nodes().size());
         var live = new HashSet<Integer>(liveNodes.get());
         live.add(self.nodeId());
+        List<Replica> targets = SealTargets.of(view, known.replicas(), live, needed);
         return SealQuorum.of(
                 links,
                 segment,
                 count,
                 self.nodeId(),
-                SealTargets.of(view, known.replicas(), live, needed),
+                targets,
+                SealTargets.spares(view, targets, live),
                 needed);
     }
 

@@ -11,12 +11,14 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.Readers;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
@@ -64,6 +66,7 @@ public final class Router {
     private final LongSupplier clockNanos;
     private final Replication replication;
     private final ReplicaMonitor replicaMonitor;
+    private final UnreplicatedSegments unreplicated;
     private final Rollover rollover;
     private final TopicChanges changes;
     private final TopicLookup lookup;
@@ -105,6 +108,7 @@ public final class Router {
         this.rollover = new Rollover(self, metadata, store, cursors, replication, liveNodes);
         this.replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
+        this.unreplicated = new UnreplicatedSegments(self, metadata, store, rollover);
         this.lookup = new TopicLookup(metadata);
         this.changes = new TopicChanges(metadata, liveNodes, options.topicsMax());
         this.longPolls = new LongPolls(self, metadata, store, peers, cursors, clockNanos);
@@ -114,7 +118,7 @@ public final class Router {
                         metadata,
                         new GroupNode(this, metadata, rollover, cursors, reads),
                         System::currentTimeMillis);
-        store.whenDamaged(replication::replaceDamaged);
+        store.whenDamaged(this::onDamage);
         store.agreedCount(this::countOf);
         var sizes = new TopicSizes(self, metadata, store, peers);
         this.retention =
@@ -280,6 +284,11 @@ public final class Router {
         return replication.copying();
     }
 
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        return replication.lagging(segment);
+    }
+
     /** Ends {@link #transferLeadership}: this node may lead topics again. */
     public void endTransfer() {
         transfer.end();
@@ -341,6 +350,7 @@ public final class Router {
         }
         removed.onChange(change);
         transfer.onChange(change);
+        unreplicated.onChange(change);
         change.topics()
                 .ifPresentOrElse(
                         some -> {
@@ -370,6 +380,7 @@ public final class Router {
         cursors.settle();
         rollover.retry();
         replicaMonitor.tick();
+        unreplicated.proceed();
         transfer.proceed();
         flush();
         appends.expire();
@@ -400,6 +411,18 @@ public final class Router {
                     .map(open -> new SegmentId(topic.name(), open.number()))
                     .filter(segment -> store.isStopped(StoredSegment.of(topic, segment.number())))
                     .ifPresent(rollover::start);
+        }
+    }
+
+    /** Other replicas serve and repair only sealed segments, so damage ends an open one. */
+    private void onDamage(StoredSegment segment) {
+        if (segment.knownIn(metadata.view())
+                .filter(SegmentHolders::endsOnDamage)
+                .filter(self::opened)
+                .isPresent()) {
+            rollover.start(segment.id()).thenRun(() -> replication.replaceDamaged(segment));
+        } else {
+            replication.replaceDamaged(segment);
         }
     }
 
