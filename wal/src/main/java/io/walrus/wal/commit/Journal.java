@@ -44,6 +44,14 @@ public final class Journal {
      */
     private static final int SPARES_MAX = 2;
 
+    /**
+     * A checkpoint syncs each busy stream file, and writes its last pages a second time. With many
+     * of them it runs less often: the limits above count once for every so many files.
+     */
+    private static final int STREAM_FILES_PER_SCALE = 250;
+
+    private static final int SCALE_MAX = 4;
+
     private static final String TEMPORARY = "next.tmp";
 
     private final Disk disk;
@@ -55,10 +63,12 @@ public final class Journal {
     private final Deque<JournalFile> retired = new ArrayDeque<>();
     private final Deque<JournalFile> spares = new ArrayDeque<>();
     private volatile int spareCount;
+    private volatile int scale = 1;
 
     /** The disk was full; not retried before the active file is full. */
     private volatile boolean spareRefused;
 
+    private final JournalWriter writer;
     private JournalFile active;
     private long lastSequence;
     private volatile long retiredBytes;
@@ -84,6 +94,7 @@ public final class Journal {
         this.disk = disk;
         this.dir = dir;
         this.salts = salts;
+        this.writer = new JournalWriter(disk);
         this.largestBytes = (int) Math.max(FIRST_BYTES, Math.min(LARGEST_BYTES, fileBytes));
         this.lastSequence = lastSequence;
         this.active = create(FIRST_BYTES);
@@ -146,8 +157,15 @@ public final class Journal {
 
     void write(ByteBuffer records) throws IOException {
         int bytes = records.remaining();
-        active.file().write(position, records);
+        writer().write(position, records);
         wrote(bytes);
+    }
+
+    private JournalWriter writer() throws IOException {
+        if (position == JournalHeader.BYTES) {
+            writer.begin(active.path(), active.file(), active.sizeBytes());
+        }
+        return writer;
     }
 
     private void wrote(int bytes) {
@@ -163,7 +181,7 @@ public final class Journal {
     /** As {@link #write}, then {@link #force}. */
     void writeAndForce(ByteBuffer records) throws IOException {
         int bytes = records.remaining();
-        active.file().writeAndForce(position, records);
+        writer().writeAndForce(position, records);
         wrote(bytes);
         groupStart = position;
     }
@@ -190,15 +208,15 @@ public final class Journal {
     }
 
     private boolean mayGrow() {
-        return retiredBytes < (long) RETIRED_FILES_MAX * largestBytes;
+        return retiredBytes < (long) scale * RETIRED_FILES_MAX * largestBytes;
     }
 
     /**
-     * Whether retired files add up to the largest file size. Earlier checkpoints would cost more
-     * than they free: with many streams, each would sync all their files.
+     * Whether retired files add up to the largest file size, times the scale. Earlier checkpoints
+     * would cost more than they free: with many streams, each would sync all their files.
      */
     boolean wantsCheckpoint() {
-        return retiredBytes >= largestBytes;
+        return retiredBytes >= (long) scale * largestBytes;
     }
 
     /** Creates the next file, larger than the active one, unless the disk is full. */
@@ -298,6 +316,7 @@ public final class Journal {
         checkpointing.lock();
         try {
             List<JournalFile> done = retiredByNow();
+            scale = Math.max(1, Math.min(SCALE_MAX, syncer.dirtyFiles() / STREAM_FILES_PER_SCALE));
             syncer.syncAll();
             for (JournalFile file : done) {
                 free(file);
@@ -314,7 +333,7 @@ public final class Journal {
     private void free(JournalFile done) throws IOException {
         making.lock();
         try {
-            if (spareCount < SPARES_MAX && done.sizeBytes() >= activeBytes()) {
+            if (spareCount < scale * SPARES_MAX && done.sizeBytes() >= activeBytes()) {
                 keep(restart(done));
             } else {
                 remove(done);
@@ -360,7 +379,9 @@ public final class Journal {
         List<JournalFile> all = new ArrayList<>(retired);
         all.add(active);
         all.addAll(spares);
-        Closeables.all(all.stream().map(JournalFile::file).toList());
+        try (writer) {
+            Closeables.all(all.stream().map(JournalFile::file).toList());
+        }
     }
 
     public synchronized long bytes() {

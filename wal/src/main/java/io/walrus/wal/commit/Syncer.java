@@ -95,6 +95,11 @@ public final class Syncer {
         }
     }
 
+    /** The number of stream files that need a sync. */
+    int dirtyFiles() {
+        return dirty.count();
+    }
+
     /** Whether there is nothing to sync. */
     boolean isClean() {
         return dirty.isEmpty() && !records.isCatalogDirty() && !records.areCursorsDirty();

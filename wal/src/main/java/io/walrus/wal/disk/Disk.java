@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A file system, as far as a log needs one. Thread-safe.
@@ -13,6 +14,8 @@ import java.util.List;
  * process takes: nothing that a call returned from.
  */
 public interface Disk extends Closeable {
+    /** The unit of direct I/O. */
+    int BLOCK_BYTES = 4 << 10;
 
     /** Makes the directory and its missing parents, and syncs the parents of what was made. */
     void createDirectories(Path dir) throws IOException;
@@ -33,6 +36,17 @@ public interface Disk extends Closeable {
 
     /** Opens a file that is there, for reading only: nothing about it changes. */
     DiskFile openReadOnly(Path file) throws IOException;
+
+    /**
+     * Opens a file that is there for direct I/O, which bypasses the page cache. Positions, lengths
+     * and the addresses of buffers must be multiples of {@link #BLOCK_BYTES}. A write still needs a
+     * force.
+     *
+     * @return empty if this disk or its file system has no direct I/O
+     */
+    default Optional<DiskFile> openDirect(Path file) {
+        return Optional.empty();
+    }
 
     /**
      * Gives a file another name in one step, replacing what has that name; durable after both

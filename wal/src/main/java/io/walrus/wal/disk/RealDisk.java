@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -19,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -80,6 +82,31 @@ public final class RealDisk implements Disk {
     @Override
     public DiskFile openReadOnly(Path file) throws IOException {
         return RealDiskFile.open(file, Set.of(StandardOpenOption.READ));
+    }
+
+    /**
+     * Some file systems accept the option and refuse the transfer, so one block is read as a trial.
+     */
+    @Override
+    public Optional<DiskFile> openDirect(Path file) {
+        try {
+            Set<OpenOption> how =
+                    Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, directOption());
+            try (DiskFile trial = RealDiskFile.open(file, how)) {
+                trial.read(0, ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
+            }
+            return Optional.of(RealDiskFile.open(file, how));
+        } catch (IOException
+                | ReflectiveOperationException
+                | UnsupportedOperationException notHere) {
+            return Optional.empty();
+        }
+    }
+
+    /** It is in the module {@code jdk.unsupported}, which a small runtime may lack. */
+    private static OpenOption directOption() throws ReflectiveOperationException {
+        return (OpenOption)
+                Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
     }
 
     @Override

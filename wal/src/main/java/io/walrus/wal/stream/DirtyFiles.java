@@ -38,6 +38,11 @@ public final class DirtyFiles {
         queue.add(file);
     }
 
+    /** Counts them one by one. */
+    public int count() {
+        return queue.size();
+    }
+
     public boolean isEmpty() {
         return queue.isEmpty();
     }

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -37,6 +38,7 @@ public final class SimulatedDisk implements Disk {
     private static final long CAPACITY_BYTES_DEFAULT = 1L << 40;
 
     private final Random chance;
+    private final boolean hasDirectIo;
     private final Names names;
     private final Map<Path, String> locks = new HashMap<>();
     private final List<Fault> faults = new ArrayList<>();
@@ -58,6 +60,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     private SimulatedDisk(long seed, Names names) {
+        this.hasDirectIo = seed % 2 == 0;
         this.chance = new Random(seed);
         this.names = names;
     }
@@ -342,6 +345,19 @@ public final class SimulatedDisk implements Disk {
     public synchronized DiskFile openReadOnly(Path file) throws IOException {
         call(DiskCall.OPEN, absolute(file));
         return handle(absolute(file), contentsFor(file), false);
+    }
+
+    /**
+     * Half of the disks have it. A direct write may stay in the drive's cache, so it is lost and
+     * torn as others are.
+     */
+    @Override
+    public synchronized Optional<DiskFile> openDirect(Path file) {
+        try {
+            return hasDirectIo ? Optional.of(open(file)) : Optional.empty();
+        } catch (IOException refused) {
+            return Optional.empty();
+        }
     }
 
     private DiskFile handle(Path path, Contents contents, boolean mayWrite) {
