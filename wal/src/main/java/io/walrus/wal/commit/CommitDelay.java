@@ -35,6 +35,12 @@ final class CommitDelay {
 
     private static final int SKIPPED_GROUPS_MAX = 255;
 
+    /**
+     * An appender that comes back sooner than this would spend much of its time on waking the
+     * committer.
+     */
+    private static final long SHORT_PAUSE_NANOS = 150_000;
+
     private final CommitQueue queue;
     private final long spinNanosMax;
     private long syncNanos;
@@ -43,6 +49,7 @@ final class CommitDelay {
     private int waitedFor;
     private int skipped;
     private int toSkip;
+    private boolean wasPauseShort;
     private volatile long spinNanos;
     private volatile int yields;
 
@@ -85,6 +92,20 @@ final class CommitDelay {
         if (goal > 0) {
             gathered(queue.gather(goal, Math.min(syncNanos, WAIT_NANOS_MAX)));
         }
+    }
+
+    /**
+     * Waits until the queue has something, at most so long; awake at first if the last wait was
+     * short.
+     */
+    void awaitFirst(long nanos) {
+        long began = System.nanoTime();
+        long awakeNanos = Math.min(spinNanosMax, SHORT_PAUSE_NANOS);
+        while (wasPauseShort && queue.depth() == 0 && System.nanoTime() - began < awakeNanos) {
+            Thread.yield();
+        }
+        queue.sleep(nanos);
+        wasPauseShort = System.nanoTime() - began < awakeNanos;
     }
 
     /** The expected size of the next group; 0 for no delay. Called once for each group. */

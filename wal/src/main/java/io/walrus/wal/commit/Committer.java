@@ -85,7 +85,7 @@ public final class Committer implements AckPolicy {
             } else if (closing) {
                 return;
             } else {
-                queue.sleep(NAP_NANOS);
+                delay.awaitFirst(NAP_NANOS);
             }
         }
     }
