@@ -16,7 +16,6 @@ import io.walrus.wal.uring.Uring;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -256,14 +255,7 @@ public final class Wal implements Closeable {
         if (!checkpoint) {
             return StreamReader.read(stream, cursor.next(), maxBytes, maxEntries);
         }
-        List<List<Entry>> read = new ArrayList<>(1);
-        cursor.consume(
-                from -> {
-                    List<Entry> entries = StreamReader.read(stream, from, maxBytes, maxEntries);
-                    read.add(entries);
-                    return from + entries.size();
-                });
-        return read.get(0);
+        return cursor.read(maxBytes, maxEntries);
     }
 
     /**
@@ -289,7 +281,29 @@ public final class Wal implements Closeable {
      */
     public long visit(String topic, long offset, EntryVisitor visitor) {
         Stream stream = openStream(topic);
-        return StreamReader.visit(stream, offset, Objects.requireNonNull(visitor, "visitor"));
+        return StreamReader.visit(
+                stream, offset, Long.MAX_VALUE, Objects.requireNonNull(visitor, "visitor"));
+    }
+
+    /**
+     * Consumes up to {@code maxEntries} in place: as {@link #visit} from the topic's consuming
+     * cursor, which then stands behind the last entry that was visited.
+     *
+     * <p>Under {@link ReadConsistency#atMostOnce} the cursor moves first, so a crash or an
+     * exception of the visitor skips the rest of these entries. Under {@code atLeastOnce} it moves
+     * afterwards, and they all come again. Other consumers of the topic wait meanwhile; the visitor
+     * must not consume or delete the topic, or close the log.
+     *
+     * @return how many entries were visited; 0 at the end
+     * @throws WalException as {@link #readNext}. What the visitor throws comes through
+     */
+    public int visitNext(String topic, int maxEntries, EntryVisitor visitor) {
+        Stream stream = openStream(topic);
+        if (maxEntries < 1) {
+            throw new IllegalArgumentException("expected maxEntries: 1 or more, got " + maxEntries);
+        }
+        Objects.requireNonNull(visitor, "visitor");
+        return cursors.cursor(stream, StreamCursors.CONSUMING).visit(maxEntries, visitor);
     }
 
     /**

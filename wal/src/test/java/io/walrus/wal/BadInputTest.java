@@ -279,7 +279,7 @@ final class BadInputTest {
                 .hasMessageMatching("expected .*, got .*|[a-z]+");
     }
 
-    // ---- every method of the door, with a topic and something for the rest
+    // ---- every method of Wal, with a topic and something for the rest
 
     private static List<Method> methodsOfATopic() {
         List<Method> methods = new ArrayList<>();

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A visitor sees the same entries as a reader that copies them. */
 final class VisitTest {
@@ -74,6 +75,11 @@ final class VisitTest {
         assertThat(refused(() -> log.wal.visit(TOPIC, 7, this::see)).kind())
                 .isEqualTo(Kind.DAMAGED);
         assertThat(log.wal.visit(TOPIC, 8, this::see)).isEqualTo(10);
+
+        assertThat(log.wal.visitNext(TOPIC, 100, this::see)).isEqualTo(7);
+        assertThat(refused(() -> log.wal.visitNext(TOPIC, 100, this::see)).kind())
+                .isEqualTo(Kind.DAMAGED);
+        assertThat(log.wal.cursor(TOPIC, "")).hasValue(7);
         log.wal.close();
     }
 
@@ -99,6 +105,64 @@ final class VisitTest {
 
         assertThat(thrown).isSameAs(own);
         log.wal.close();
+    }
+
+    @ParameterizedTest
+    @EachBackend
+    void singleEntriesAreSeenInOrderAcrossFilesAlsoAfterReopening(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.none(), backend);
+        log.appendTexts(0, COUNT);
+        for (int opening = 0; opening < 2; opening++) {
+            for (int from : new int[] {0, COUNT / 2, 3}) {
+                seen.clear();
+                assertThat(log.wal.visit(TOPIC, from, this::see)).isEqualTo(COUNT);
+                assertThat(seen).isEqualTo(texts(from, COUNT));
+            }
+            log.wal.close();
+            log.open();
+        }
+        log.wal.close();
+    }
+
+    @ParameterizedTest
+    @EachBackend
+    void visitNextLeavesTheCursorBehindTheLastEntryVisited(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.each(), backend);
+        log.appendTexts(0, 10);
+
+        assertThat(log.wal.visitNext(TOPIC, 3, this::see)).isEqualTo(3);
+        assertThat(
+                        log.wal.visitNext(
+                                TOPIC, 100, (at, time, bytes) -> see(at, time, bytes) && at < 6))
+                .isEqualTo(4);
+        log.wal.close();
+        log.open();
+
+        assertThat(log.wal.visitNext(TOPIC, 100, this::see)).isEqualTo(3);
+        assertThat(log.wal.visitNext(TOPIC, 100, this::see)).isZero();
+        assertThat(seen).isEqualTo(texts(0, 10));
+        log.wal.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 4", "false, 0"})
+    void failedVisitorSkipsEntriesOnlyUnderAtMostOnce(boolean isAtMostOnce, long next) {
+        var log = new LogOnDisk(FsyncPolicy.each(), Backend.MAPPED);
+        log.appendTexts(0, 10);
+        log.wal.close();
+        ReadConsistency reads =
+                isAtMostOnce ? ReadConsistency.atMostOnce() : ReadConsistency.atLeastOnce(1);
+        EntryVisitor failing =
+                (offset, time, payload) -> {
+                    throw new WalException(Kind.FULL, "the visitor's own log is full");
+                };
+
+        try (Wal wal = Wal.open(log.options.reads(reads), log.disk)) {
+            refused(() -> wal.visitNext(TOPIC, 4, failing));
+
+            assertThat(wal.visitNext(TOPIC, 2, this::see)).isEqualTo(2);
+            assertThat(wal.cursor(TOPIC, "")).hasValue(next + 2);
+        }
     }
 
     private boolean see(long offset, long timestampMillis, ByteBuffer payload) {

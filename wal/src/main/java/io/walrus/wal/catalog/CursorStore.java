@@ -173,9 +173,19 @@ public final class CursorStore implements Closeable {
         }
         ByteBuffer bytes = region.bytes();
         int at = (int) position;
-        Copy newest = newest(bytes, at, slot);
-        var next = new Copy(newest == null ? 1 : newest.sequence() + 1, value, streamId);
+        var next = new Copy(lastSequence(bytes, at, slot) + 1, value, streamId);
         write(bytes, at, CursorSlotFormat.bytesOf(slot, next));
+    }
+
+    /** Where both copies agree, it does not matter which of them is whole. */
+    private static long lastSequence(ByteBuffer bytes, int at, int slot) {
+        long first = CursorSlotFormat.sequenceAt(bytes, at);
+        if (first > 0
+                && first == CursorSlotFormat.sequenceAt(bytes, at + CursorSlotFormat.COPY_BYTES)) {
+            return first;
+        }
+        Copy newest = newest(bytes, at, slot);
+        return newest == null ? 0 : newest.sequence();
     }
 
     /**

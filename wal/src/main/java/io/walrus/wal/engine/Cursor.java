@@ -1,10 +1,13 @@
 package io.walrus.wal.engine;
 
+import io.walrus.wal.Entry;
+import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.ReadConsistency;
 import io.walrus.wal.WalException;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
-import java.util.function.LongFunction;
+import io.walrus.wal.stream.StreamReader;
+import java.util.List;
 
 /**
  * The next offset of one named reader. The monitor serializes moves and is held until a move is as
@@ -55,14 +58,34 @@ public final class Cursor {
         move(offset);
     }
 
-    /**
-     * Reads at the cursor and moves it behind the result before that is returned.
-     *
-     * @param read gives the next offset for a place, or that place if there is nothing
-     */
-    public synchronized void consume(LongFunction<Long> read) {
+    /** Reads at the cursor, and moves it behind the entries before they are returned. */
+    public synchronized List<Entry> read(int maxBytes, int maxEntries) {
         long from = next();
-        long to = read.apply(from);
+        List<Entry> entries = StreamReader.read(stream, from, maxBytes, maxEntries);
+        advance(from, from + entries.size());
+        return entries;
+    }
+
+    /** Shows entries at the cursor to a visitor and moves it behind them; returns their number. */
+    public synchronized int visit(int maxEntries, EntryVisitor visitor) {
+        long from = next();
+        long end = Math.min(from + maxEntries, stream.visibleEnd());
+        if (engine.options().reads() instanceof ReadConsistency.AtLeastOnce) {
+            long reached = StreamReader.visit(stream, from, end, visitor);
+            advance(from, reached);
+            return (int) (reached - from);
+        }
+        // A first entry that cannot be read must leave the cursor where it is.
+        StreamReader.read(stream, from, 1, 1);
+        advance(from, end);
+        long reached = StreamReader.visit(stream, from, end, visitor);
+        if (reached < end) {
+            move(reached);
+        }
+        return (int) (reached - from);
+    }
+
+    private void advance(long from, long to) {
         if (to == from) {
             return;
         }

@@ -31,6 +31,10 @@ public abstract class FileView {
         return base <= position && length <= end - position;
     }
 
+    final int end() {
+        return end;
+    }
+
     /** Loads bytes that are not loaded. */
     abstract boolean read(int position, int length) throws IOException;
 

@@ -1,5 +1,6 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
@@ -61,14 +62,65 @@ public final class FrameReader {
      * @throws WalException DAMAGED if that frame, and with it the offset, is lost
      */
     public void seek(long offset) throws IOException {
+
+        StreamFile.FrameStart last = file.lastRead();
+        if (last != null && last.offset() <= offset && offset <= last.endOffset()) {
+            position = last.position();
+            firstOffset = last.offset();
+        } else {
+            int slot = offset == file.header().firstOffset() ? -1 : index().floor(offset);
+            position = slot < 0 ? FileHeader.BYTES : file.index().position(slot);
+            firstOffset = slot < 0 ? file.header().firstOffset() : file.index().offset(slot);
+        }
+        previousPosition = -1;
+        hopTo(offset);
+    }
+
+    /** A reader that goes through a file from its start never needs it. */
+    private SparseIndex index() throws IOException {
         if (!file.isIndexed()) {
             IndexBuilder.build(file);
         }
-        int slot = file.index().floor(offset);
-        position = slot < 0 ? FileHeader.BYTES : file.index().position(slot);
-        firstOffset = slot < 0 ? file.header().firstOffset() : file.index().offset(slot);
-        previousPosition = -1;
-        hopTo(offset);
+        return file.index();
+    }
+
+    /** Lets the next read of the file start at this frame, which must be verified. */
+    public void remember() {
+        file.lastRead(new StreamFile.FrameStart(firstOffset, endOffset(), position));
+    }
+
+    /**
+     * Shows the frames after this one to a visitor, as long as they are loaded, whole, and have one
+     * entry each; then stands at the last one shown. It does what a loop over {@link #next} does,
+     * with its state in local variables.
+     *
+     * @return false if the visitor wants no more
+     */
+    public boolean visitFollowing(long endOffset, EntryVisitor visitor) {
+        ByteBuffer bytes = window.bytes;
+        ByteBuffer view = window.view;
+        ByteBuffer payload = look(0, 0);
+        int limit = Math.min(end, window.end()) - window.base;
+        int at = position - window.base;
+        int length = frameBytes;
+        long offset = endOffset();
+        boolean isWanted = true;
+        while (isWanted && offset < endOffset) {
+            int next = at + FrameFormat.padded(length);
+            int nextLength = FrameFormat.singleEntryBytes(bytes, next, limit - next, offset, salt);
+            if (nextLength < 0
+                    || FrameFormat.crcOf(bytes, next)
+                            != FrameFormat.crc(view, crc, next, nextLength)) {
+                break;
+            }
+            at = next;
+            length = nextLength;
+            payload.limit(at + length).position(at + FrameFormat.HEADER_BYTES);
+            isWanted = visitor.visit(offset++, FrameFormat.timestampMillis(bytes, at), payload);
+        }
+        position = window.base + at;
+        readHeader();
+        return isWanted;
     }
 
     private void hopTo(long offset) throws IOException {

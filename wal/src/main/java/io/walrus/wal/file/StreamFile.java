@@ -29,6 +29,10 @@ public final class StreamFile {
     private volatile boolean dirty;
     private volatile boolean indexed;
     private volatile int lastVerified;
+
+    /** Shared by readers without a lock: any frame that one of them has put here is valid. */
+    private FrameStart lastRead;
+
     private int markedBytes;
 
     /** The disk has allocated every byte below. */
@@ -39,6 +43,9 @@ public final class StreamFile {
 
     /** Its directory entry is not synced. */
     private volatile boolean nameDirty;
+
+    /** The position of the frame with the entries {@code [offset, endOffset)}. */
+    record FrameStart(long offset, long endOffset, int position) {}
 
     /** The number of used bytes; they never change. */
     interface Used {
@@ -189,6 +196,15 @@ public final class StreamFile {
 
     void verified(int position) {
         lastVerified = position;
+    }
+
+    /** The frame at which a read ended last, or null. Most reads go on there. */
+    FrameStart lastRead() {
+        return lastRead;
+    }
+
+    void lastRead(FrameStart frame) {
+        lastRead = frame;
     }
 
     /** Its header; null if that is damaged. */

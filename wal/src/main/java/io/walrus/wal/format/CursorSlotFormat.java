@@ -79,6 +79,11 @@ public final class CursorSlotFormat {
         return new Copy(copy.getLong(0), copy.getLong(8), copy.getLong(16));
     }
 
+    /** The sequence number of a copy, unchecked. */
+    public static long sequenceAt(ByteBuffer file, int at) {
+        return file.getLong(at);
+    }
+
     /** Whether a copy was never written. */
     public static boolean isBlank(ByteBuffer file, int at) {
         return file.getLong(at) == 0

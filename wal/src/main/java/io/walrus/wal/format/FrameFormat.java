@@ -102,6 +102,21 @@ public final class FrameFormat {
                 && firstOffset(from, at) >= 0;
     }
 
+    /**
+     * The length of the frame at an index if it is no batch, has that offset and salt, and ends
+     * within {@code room} bytes; else -1. The checksum must vouch for the other fields.
+     */
+    public static int singleEntryBytes(ByteBuffer from, int at, int room, long offset, int salt) {
+        if (room < HEADER_BYTES
+                || firstOffset(from, at) != offset
+                || salt(from, at) != salt
+                || isBatch(from, at)) {
+            return -1;
+        }
+        int frameBytes = frameBytes(from, at);
+        return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
+    }
+
     /** Header and body match the checksum. */
     public static boolean isWhole(ByteBuffer from, ByteBuffer view, CRC32C crc, int at) {
         return from.getInt(at + CRC_AT) == crc(view, crc, at, frameBytes(from, at));

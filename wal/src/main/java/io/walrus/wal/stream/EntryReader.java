@@ -1,5 +1,6 @@
 package io.walrus.wal.stream;
 
+import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
 import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
@@ -63,6 +64,27 @@ final class EntryReader {
         return true;
     }
 
+    /** Shows entries to a visitor until it says stop, or up to an offset. */
+    void visit(long endOffset, EntryVisitor visitor) {
+        boolean isWanted = true;
+        while (isWanted && next < endOffset && next()) {
+            isWanted =
+                    visitor.visit(
+                            offset(), frame.timestampMillis(), frame.look(payloadAt, payloadBytes));
+            if (isWanted && !frame.isBatch()) {
+                isWanted = frame.visitFollowing(Math.min(endOffset, fileEnd), visitor);
+                next = frame.endOffset();
+            }
+        }
+    }
+
+    /** The read is over; the next one will probably go on here. */
+    void remember() {
+        if (frame != null) {
+            frame.remember();
+        }
+    }
+
     private boolean nextFrame() {
         try {
             if (frame != null && frame.next(fileEnd)) {
@@ -75,6 +97,7 @@ final class EntryReader {
             if (next == first) {
                 throw damaged;
             }
+            frame = null;
             return false;
         }
     }
@@ -124,11 +147,6 @@ final class EntryReader {
 
     int payloadBytes() {
         return payloadBytes;
-    }
-
-    /** The payload, read-only, in a buffer that the next entry reuses. */
-    ByteBuffer look() {
-        return frame.look(payloadAt, payloadBytes);
     }
 
     /** The payload, read-only, for as long as the caller likes. */

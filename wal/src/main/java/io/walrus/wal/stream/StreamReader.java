@@ -33,17 +33,15 @@ public final class StreamReader {
     }
 
     /**
-     * Shows entries from an offset on to a visitor where they lie.
+     * Shows the entries of {@code [offset, endOffset)} to a visitor where they lie.
      *
      * @return the offset after the last one that was visited
      * @throws WalException OUT_OF_RANGE before the start; DAMAGED if the first entry cannot be read
      */
-    public static long visit(Stream stream, long offset, EntryVisitor visitor) {
+    public static long visit(Stream stream, long offset, long endOffset, EntryVisitor visitor) {
         var from = new EntryReader(stream, offset);
-        boolean isWanted = true;
-        while (isWanted && from.next()) {
-            isWanted = visitor.visit(from.offset(), from.frame().timestampMillis(), from.look());
-        }
+        from.visit(endOffset, visitor);
+        from.remember();
         return from.nextOffset();
     }
 
@@ -69,6 +67,7 @@ public final class StreamReader {
         }
         var reads = new StreamReader(from, maxBytes, maxEntries, isWhole);
         reads.collect();
+        from.remember();
         return reads.entries;
     }
 

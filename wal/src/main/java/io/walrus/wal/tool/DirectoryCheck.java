@@ -56,7 +56,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** Who keeps a log below a directory of his own may have named that one. */
+    /** The user may have named the parent of a log's directory. */
     private String logBelow() {
         try {
             for (String name : disk.list(dir)) {
