@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.walrus.cli.load.Load;
 import io.walrus.cli.load.LoadOptions;
 import io.walrus.cli.load.LoadReport;
+import io.walrus.cli.load.LoadWarmUp;
 import io.walrus.client.WalrusClientOptions;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,12 +21,14 @@ final class BenchRun implements AutoCloseable {
     private final WalrusCommand root;
     private final String verb;
     private final Vertx vertx;
+    private final LoadOptions options;
     private final Load load;
     private final ShutdownHook atSignal;
 
     BenchRun(WalrusCommand root, WalrusClientOptions client, LoadOptions options, String verb) {
         this.root = root;
         this.verb = verb;
+        this.options = options;
         int processors = Runtime.getRuntime().availableProcessors();
         vertx = ServerConnection.plainVertx(Math.min(options.clients(), processors));
         load = new Load(vertx, client, options, System::nanoTime);
@@ -38,7 +41,8 @@ final class BenchRun implements AutoCloseable {
 
     /** Blocks until the load is over; Ctrl-C ends it early, and what it did until then counts. */
     LoadReport measure() {
-        Future<LoadReport> running = verb.equals("put") ? load.put() : load.get();
+        warmUp();
+        Future<LoadReport> running = start(load);
         CountDownLatch over = new CountDownLatch(1);
         running.onComplete(done -> over.countDown());
         long start = System.nanoTime();
@@ -55,6 +59,21 @@ final class BenchRun implements AutoCloseable {
             before = soFar;
         }
         return ServerConnection.await(running);
+    }
+
+    /** If it fails, the measurement only starts cold. */
+    private void warmUp() {
+        root.note("warming up");
+        CountDownLatch over = new CountDownLatch(1);
+        LoadWarmUp.run(vertx, options, this::start).onComplete(done -> over.countDown());
+        boolean isOver = false;
+        while (!isOver && !load.isStopped()) {
+            isOver = isOverWithinASecond(over);
+        }
+    }
+
+    private Future<LoadReport> start(Load which) {
+        return verb.equals("put") ? which.put() : which.get();
     }
 
     private boolean isOverWithinASecond(CountDownLatch over) {

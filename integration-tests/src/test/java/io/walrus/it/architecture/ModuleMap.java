@@ -46,7 +46,7 @@ final class ModuleMap {
             protocol                :
             client                  : protocol text
             client.bus              : client protocol
-            cli.load                : client
+            cli.load                : client protocol
             cli                     : client protocol text cli.load
 
             node.observe            : text node.group node.storage metadata metadata.raft wal
@@ -68,7 +68,7 @@ final class ModuleMap {
             node.doctor             : node.observe text wal
             node.logging            :
             node                    : node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
-            node.command            : node node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata.raft wal wal.tool cli text
+            node.command            : node node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client
             """;
