@@ -303,7 +303,7 @@ public record NodeOptions(
 
     /** The directory of this node's files: the data directory, or the instance's part of it. */
     @JsonIgnore
-    Path directory() {
+    public Path directory() {
         return instanceKey.isEmpty() ? Path.of(dataDir) : Path.of(dataDir, instanceKey);
     }
 

@@ -277,7 +277,10 @@ final class NodeWiring {
         for (int i = 0; i < loops; i++) {
             listening = listening.compose(before -> deployListener(open));
         }
-        return listening;
+        return listening.onSuccess(
+                all ->
+                        peers.replicateOn(
+                                listeners.stream().map(ProtocolVerticle::eventLoop).toList()));
     }
 
     private Future<Void> deployListener(ProtocolVerticle.Services open) {
@@ -458,10 +461,10 @@ final class NodeWiring {
      * Gives what this node leads to others, so that its end is a pause for writers and not a
      * failover; at most so long, and whatever comes of it.
      */
-    Future<Void> handOver(long millisMax) {
+    Future<Void> transferLeadership(long millisMax) {
         return membership == null
                 ? Future.succeededFuture()
-                : membership.handOver(millisMax).otherwiseEmpty();
+                : membership.transferLeadership(millisMax).otherwiseEmpty();
     }
 
     private Future<String> deploy(Deployable verticle, ThreadingModel model) {

@@ -66,7 +66,7 @@ final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public Future<Reply> drain() {
-        return handOver(DRAIN_MILLIS_MAX)
+        return transferLeadership(DRAIN_MILLIS_MAX)
                 .compose(drained -> router.leadsNothing() ? done(Reply.ok()) : keptAll())
                 .otherwise(
                         late ->
@@ -101,13 +101,13 @@ final class RaftMembershipChanges implements MembershipChanges {
      * Completes when this node leads nothing, neither topics nor the metadata, or nobody else
      * lives; fails when that takes too long, and goes on.
      */
-    Future<Void> handOver(long millisMax) {
+    Future<Void> transferLeadership(long millisMax) {
         return ours(metadata.drain())
                 .compose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX))
                 .timeout(AGREED_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .otherwiseEmpty()
                 .compose(agreed -> ours(router.transferLeadership()))
-                .compose(given -> handOverMetadata())
+                .compose(given -> transferMetadataLeadership())
                 .compose(given -> ours(router.transferLeadership()))
                 .timeout(millisMax, TimeUnit.MILLISECONDS);
     }
@@ -122,7 +122,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                 || !metadata.liveNodes().isEmpty();
     }
 
-    private Future<Void> handOverMetadata() {
+    private Future<Void> transferMetadataLeadership() {
         RaftStatus status = metadata.status();
         Optional<Integer> next =
                 metadata.liveNodes().stream()
@@ -193,7 +193,9 @@ final class RaftMembershipChanges implements MembershipChanges {
                 : untilDone(() -> leaveOnce(force), LEAVE_TRIES_MAX).compose(this::leftOr);
     }
 
-    /** Who copies for longer than a request may take is asked again, and stays drained. */
+    /**
+     * If copying takes longer than a request may, the node stays drained and the client asks again.
+     */
     private Future<Reply> copyToOthers() {
         return ours(router.copyToOthers())
                 .timeout(COPY_MILLIS_MAX, TimeUnit.MILLISECONDS)
@@ -285,7 +287,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                                         : Future.succeededFuture(outcome));
     }
 
-    /** Who has left already is told so: asking again after a lost answer does no harm. */
+    /** Succeeds if the node has left already, so a client may repeat the request. */
     private static boolean isWorthAnotherTry(Outcome outcome) {
         return outcome instanceof Outcome.Unknown
                 || outcome instanceof Outcome.Refused refused && refused.code().retryable();

@@ -6,6 +6,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.WalStats;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -23,7 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class WalrusNode {
 
-    private static final long HAND_OVER_MILLIS_MAX = 3_000;
+    private static final long TRANSFER_MILLIS_MAX = 3_000;
 
     private enum Life {
         NEW,
@@ -79,7 +80,7 @@ public final class WalrusNode {
         // Without a context: a caller that closes Vert.x next would wait for a thread that has
         // ended.
         return Future.<Void>succeededFuture()
-                .compose(begun -> wiring.handOver(HAND_OVER_MILLIS_MAX))
+                .compose(begun -> wiring.transferLeadership(TRANSFER_MILLIS_MAX))
                 .eventually(wiring::stop);
     }
 
@@ -169,6 +170,11 @@ public final class WalrusNode {
     /** What the cluster agrees on, as this node sees it. */
     ClusterMetadata view() {
         return wiring.metadata().view();
+    }
+
+    /** The counters of the log engine; known when {@link #start} has completed. */
+    public WalStats logStats() {
+        return wiring.store().stats();
     }
 
     /** What opening the log found and cut. */

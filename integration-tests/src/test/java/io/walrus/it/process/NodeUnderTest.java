@@ -96,6 +96,7 @@ public final class NodeUnderTest implements AutoCloseable {
             var builder =
                     new ProcessBuilder(WalrusJar.commandLine(jar, args)).redirectErrorStream(true);
             builder.environment().keySet().removeIf(name -> name.startsWith("WALRUS_"));
+            builder.environment().put("WALRUS_WARM_UP", "0");
             builder.environment().putAll(environment);
             return builder.start();
         } catch (IOException failed) {

@@ -83,6 +83,7 @@ public final class WalrusJar {
         try {
             var builder = new ProcessBuilder(commandLine(jar, List.of(args)));
             builder.environment().keySet().removeIf(name -> name.startsWith("WALRUS_"));
+            builder.environment().put("WALRUS_WARM_UP", "0");
             builder.environment().putAll(environment);
             return builder.start();
         } catch (IOException failed) {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -82,7 +83,7 @@ final class DevCommand implements Callable<Integer> {
             return 2;
         }
         Path dir = dataDir != null ? dataDir : Files.createTempDirectory("walrus-dev-");
-        Vertx vertx = ProcessVertx.create();
+        Vertx vertx = ProcessVertx.create(Duration.ZERO);
         var stops = new ArrayDeque<Runnable>();
         if (dataDir == null) {
             stops.push(() -> remove(dir));

@@ -12,12 +12,14 @@ import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
 import io.walrus.text.TextFile;
+import io.walrus.text.TimeSpan;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +43,8 @@ class NodeCommand implements Callable<Integer> {
     private static final long STOP_SECONDS_MAX = 10;
     private static final int FAILED = 1;
     private static final int NO_MEMBER = 4;
+    private static final String WARM_UP = "30s";
+    private static final String BUSY_POLL = "250us";
 
     @Option(
             names = "--config",
@@ -56,6 +60,24 @@ class NodeCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "Log to this file (default: standard error).")
     private Path logFile;
+
+    @Option(
+            names = "--warm-up",
+            paramLabel = "TIME",
+            description =
+                    "Have the JVM compile the node's code after the start, for at most so long; 0 is off (default: "
+                            + WARM_UP
+                            + ").")
+    private String warmUp;
+
+    @Option(
+            names = "--busy-poll",
+            paramLabel = "TIME",
+            description =
+                    "Poll for the next request instead of sleeping while requests are less than this apart; 0 is off (default: "
+                            + BUSY_POLL
+                            + ").")
+    private String busyPoll;
 
     @Spec private CommandSpec spec;
 
@@ -134,6 +156,8 @@ class NodeCommand implements Callable<Integer> {
     void inherit(NodeCommand before) {
         config = config != null ? config : before.config;
         logFile = logFile != null ? logFile : before.logFile;
+        warmUp = warmUp != null ? warmUp : before.warmUp;
+        busyPoll = busyPoll != null ? busyPoll : before.busyPoll;
         printConfig |= before.printConfig;
     }
 
@@ -142,9 +166,25 @@ class NodeCommand implements Callable<Integer> {
         return OptionFlags.given(spec);
     }
 
+    /** A time from a flag, else from the environment, else the default. */
+    private Duration time(String flag, String given, String variable, String byDefault) {
+        String text =
+                (given != null ? given : environment.getOrDefault(variable, byDefault)).strip();
+        Optional<Duration> time =
+                text.equals("0") ? Optional.of(Duration.ZERO) : TimeSpan.parse(text);
+        if (time.isEmpty() || time.get().toHours() > 0) {
+            throw new IllegalArgumentException(
+                    "%s: expected 0 or a time below an hour, such as %s, got '%s'"
+                            .formatted(given != null ? flag : variable, byDefault, text));
+        }
+        return time.get();
+    }
+
     private int run(NodeOptions options) {
+        Duration warmUpMax = time("--warm-up", warmUp, "WALRUS_WARM_UP", WARM_UP);
+        Duration pollMax = time("--busy-poll", busyPoll, "WALRUS_BUSY_POLL", BUSY_POLL);
         long startedNanos = System.nanoTime();
-        Vertx vertx = ProcessVertx.create();
+        Vertx vertx = ProcessVertx.create(pollMax);
         WalrusNode node = WalrusNode.create(vertx, options);
         var stopped = new CountDownLatch(1);
         try {
@@ -154,10 +194,18 @@ class NodeCommand implements Callable<Integer> {
             err.println("walrus node: " + explanation.apply(failed, options));
             return exitCode(failed);
         }
+        var warming =
+                new WarmUp(
+                        options,
+                        warmUpMax,
+                        () -> node.logStats().entriesAppended(),
+                        () -> ProcessVertx.create(pollMax));
         Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> stop(vertx, node, stopped), "walrus-stop"));
+                .addShutdownHook(
+                        new Thread(() -> stop(vertx, node, warming, stopped), "walrus-stop"));
         out.print(StartMessage.of(node, Duration.ofNanos(System.nanoTime() - startedNanos)));
         out.flush();
+        warming.start();
         var exitCode = new AtomicInteger();
         node.failure()
                 .onFailure(
@@ -191,8 +239,9 @@ class NodeCommand implements Callable<Integer> {
         return FAILED;
     }
 
-    private void stop(Vertx vertx, WalrusNode node, CountDownLatch stopped) {
+    private void stop(Vertx vertx, WalrusNode node, WarmUp warming, CountDownLatch stopped) {
         try {
+            warming.stop();
             node.stop()
                     .eventually(vertx::close)
                     .toCompletionStage()

@@ -4,6 +4,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.transport.Transport;
+import java.time.Duration;
 
 /**
  * The Vert.x of a process that is ours alone. It leaves nothing behind in the temporary folder when
@@ -16,9 +17,12 @@ final class ProcessVertx {
 
     private ProcessVertx() {}
 
-    static Vertx create() {
+    /**
+     * @param busyPoll how long an event loop may poll before it sleeps
+     */
+    static Vertx create(Duration busyPoll) {
         return Vertx.builder()
-                .withTransport(transport())
+                .withTransport(transport(busyPoll))
                 .with(
                         new VertxOptions()
                                 .setFileSystemOptions(
@@ -28,9 +32,9 @@ final class ProcessVertx {
                 .build();
     }
 
-    private static Transport transport() {
+    private static Transport transport(Duration busyPoll) {
         return Transport.EPOLL != null && Transport.EPOLL.available()
-                ? Transport.EPOLL
+                ? new PollingEpoll(busyPoll.toNanos())
                 : Transport.NIO;
     }
 }

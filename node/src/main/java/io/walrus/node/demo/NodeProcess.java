@@ -77,7 +77,7 @@ final class NodeProcess implements AutoCloseable {
         command.addAll(List.of("io.walrus.node.NodeMain", "node"));
         command.addAll(List.of("--node-id", Integer.toString(id)));
         command.addAll(List.of("--data-dir", dataDir.toString()));
-        command.addAll(List.of("--client-port", "0", "--raft-port", "0"));
+        command.addAll(List.of("--client-port", "0", "--raft-port", "0", "--warm-up", "0"));
         if (!join.isEmpty()) {
             command.addAll(List.of("--join", join));
         }

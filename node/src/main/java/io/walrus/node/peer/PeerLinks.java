@@ -1,8 +1,11 @@
 package io.walrus.node.peer;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.NodeMetadata;
@@ -39,6 +42,7 @@ public final class PeerLinks {
     private final Map<String, CircuitBreaker> breakerByAddress = new ConcurrentHashMap<>();
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
+    private volatile List<Context> loops = List.of();
 
     public PeerLinks(Vertx vertx, PeerOptions options) {
         this.options = options;
@@ -79,6 +83,17 @@ public final class PeerLinks {
                         .otherwise(failure -> silent(node));
     }
 
+    /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */
+    public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
+        WalrusClient client = pool.client(node, wait.topic());
+        return wait.isAtSharedCursor()
+                ? client.waitForShared(wait.topic(), wait.timeoutMillis())
+                : client.waitFor(
+                        wait.topic(),
+                        new Place(wait.segment(), wait.offset()),
+                        wait.timeoutMillis());
+    }
+
     /** A refused connection fails at once each time, so only time-outs open the circuit. */
     private static void noteIfLate(CircuitBreaker breaker, Throwable failure) {
         if (failure instanceof TimeoutException) {
@@ -96,7 +111,26 @@ public final class PeerLinks {
      * reply came.
      */
     public Future<Reply> replicate(NodeMetadata node, Command.OnTopic command) {
+        List<Context> known = loops;
+        if (known.isEmpty()) {
+            return sendToReplica(node, command);
+        }
+        Promise<Reply> reply = Promise.promise();
+        known.get(Math.floorMod(command.topic().hashCode(), known.size()))
+                .runOnContext(turn -> sendToReplica(node, command).onComplete(reply));
+        return reply.future();
+    }
+
+    private Future<Reply> sendToReplica(NodeMetadata node, Command.OnTopic command) {
         return pool.forReplicas(node, command.topic(), true).send(command);
+    }
+
+    /**
+     * Has the event loops of the clients talk to the replicas too, so that an append wakes no other
+     * thread.
+     */
+    public void replicateOn(List<Context> eventLoops) {
+        loops = List.copyOf(eventLoops);
     }
 
     /** Asks for what a replica has, or has it copied; no entries wait behind that. Likewise. */

@@ -65,6 +65,11 @@ public final class ProtocolVerticle extends VerticleBase {
         return server.connectHandler(this::serve).listen();
     }
 
+    /** Known once it is deployed. */
+    public Context eventLoop() {
+        return context;
+    }
+
     private NetServerOptions serverOptions() {
         var net =
                 new NetServerOptions()

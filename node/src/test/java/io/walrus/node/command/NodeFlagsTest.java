@@ -66,6 +66,13 @@ class NodeFlagsTest {
         assertThat(options.join()).isEqualTo(List.of("a:1", "b:2", "c:3"));
     }
 
+    @Test
+    void timeWithoutAUnitIsRefused() {
+        assertThat(node().execute("--busy-poll", "50")).isEqualTo(2);
+        assertThat(err.toString(UTF_8))
+                .contains("--busy-poll: expected 0 or a time", "250us", "got '50'");
+    }
+
     private NodeOptions printed(String... flags) {
         var all = new ArrayList<>(List.of("--print-config"));
         all.addAll(List.of(flags));

@@ -1,0 +1,40 @@
+package io.walrus.node.command;
+
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.vertx.core.impl.transports.EpollTransport;
+import io.vertx.core.transport.Transport;
+
+/**
+ * Vert.x's epoll transport with {@link BusyPoll} in each event loop. Vert.x has no option for that,
+ * so this extends one of its internal classes; only the runnable jar loads it, which brings its own
+ * Vert.x.
+ */
+final class PollingEpoll extends EpollTransport implements Transport {
+    private final long limitNanos;
+
+    PollingEpoll(long limitNanos) {
+        this.limitNanos = limitNanos;
+    }
+
+    @Override
+    public IoHandlerFactory ioHandlerFactory() {
+        return EpollIoHandler.newFactory(
+                0, () -> new BusyPoll(limitNanos, System::nanoTime, Thread::yield));
+    }
+
+    @Override
+    public String name() {
+        return "epoll";
+    }
+
+    @Override
+    public boolean available() {
+        return isAvailable();
+    }
+
+    @Override
+    public io.vertx.core.spi.transport.Transport implementation() {
+        return this;
+    }
+}

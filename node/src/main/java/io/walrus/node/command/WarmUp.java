@@ -1,0 +1,178 @@
+package io.walrus.node.command;
+
+import io.vertx.core.Vertx;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.WalrusNode;
+import io.walrus.node.access.NewToken;
+import java.io.IOException;
+import java.lang.management.CompilationMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Has the JVM compile the code of requests soon after a start; a node with little traffic would
+ * stay slow for minutes.
+ *
+ * <p>It sends requests to a scratch node in this process, which shares only code with the real one:
+ * it has its own event loops, directory and cluster, and loopback ports that need a random token.
+ * It ends when the compiler is done, when clients keep the real node busy, or at a time limit. A
+ * failure only ends it.
+ */
+final class WarmUp {
+    static final String DIRECTORY = "warm-up.tmp";
+
+    /** Clients that have appended so many entries warm the node themselves. */
+    static final long BUSY_ENTRIES = 5_000;
+
+    private static final System.Logger LOG = System.getLogger(WarmUp.class.getName());
+    private static final long FREE_BYTES_MIN = 1L << 30;
+    private static final long HEAP_BYTES_MIN = 200L << 20;
+
+    /** The JVM optimizes a method after about 15,000 calls. */
+    private static final int ROUNDS_MIN = 20_000 / WarmUpRequests.REPEATS;
+
+    private static final int FIRST_ROUNDS = 2;
+    private static final int QUIET_COMPILER_PERCENT = 10;
+    private static final long STOP_SECONDS_MAX = 3;
+
+    private final NodeOptions real;
+    private final Path dir;
+    private final Duration timeMax;
+    private final LongSupplier realEntries;
+    private final Supplier<Vertx> newVertx;
+    private final Thread thread = new Thread(this::runQuietly, "walrus-warm-up");
+    private final long startedNanos = System.nanoTime();
+    private volatile boolean isStopped;
+
+    /**
+     * @param real the options of a node that has started, and so has locked its directory
+     * @param realEntries how many entries that node has stored
+     */
+    WarmUp(NodeOptions real, Duration timeMax, LongSupplier realEntries, Supplier<Vertx> newVertx) {
+        this.real = real;
+        this.dir = real.directory().resolve(DIRECTORY);
+        this.timeMax = timeMax;
+        this.realEntries = realEntries;
+        this.newVertx = newVertx;
+    }
+
+    void start() {
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** Waits a moment for the scratch node to go. */
+    void stop() throws InterruptedException {
+        isStopped = true;
+        TimeUnit.SECONDS.timedJoin(thread, STOP_SECONDS_MAX);
+    }
+
+    private void runQuietly() {
+        try {
+            run();
+        } catch (Exception failed) {
+            LOG.log(System.Logger.Level.INFO, "the warm-up ended early: {0}", failed.toString());
+        }
+    }
+
+    /** Removes what a killed process has left, warms up, and returns the number of rounds. */
+    int run() throws IOException {
+        deleteDirectory();
+        if (!isWanted() || !hasRoom()) {
+            return 0;
+        }
+        // The JVM discards compiled code when a node stops for the first time, so one stops early.
+        int rounds = onScratchNode(FIRST_ROUNDS);
+        rounds += isWanted() ? onScratchNode(Integer.MAX_VALUE) : 0;
+        if (!isStopped && realEntries.getAsLong() == 0) {
+            // An idle node would keep the grown heap.
+            System.gc();
+        }
+        return rounds;
+    }
+
+    private int onScratchNode(int roundsMax) throws IOException {
+        NewToken token = NewToken.of("warm-up", List.of("*"), List.of("*"), List.of("*"));
+        Vertx vertx = newVertx.get();
+        try {
+            WalrusNode scratch = WalrusNode.create(vertx, scratchOptions(token)).start().await();
+            try {
+                return untilCompiled(
+                        new WarmUpRequests(scratch.clientPort(), token.token(), this::isWanted),
+                        roundsMax);
+            } finally {
+                scratch.stop().await();
+            }
+        } finally {
+            vertx.close().await();
+            deleteDirectory();
+        }
+    }
+
+    private boolean isWanted() {
+        return !isStopped
+                && Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(timeMax) < 0
+                && realEntries.getAsLong() < BUSY_ENTRIES;
+    }
+
+    private boolean hasRoom() throws IOException {
+        return Runtime.getRuntime().maxMemory() >= HEAP_BYTES_MIN
+                && Files.getFileStore(real.directory()).getUsableSpace() >= FREE_BYTES_MIN;
+    }
+
+    private NodeOptions scratchOptions(NewToken token) throws IOException {
+        Path tokens = Files.createDirectory(dir).resolve("tokens.json");
+        Files.writeString(tokens, "{\"tokens\": [" + token.entry() + "]}");
+        return NodeOptions.DEFAULTS.with(
+                draft -> {
+                    draft.dataDir = dir.toString();
+                    draft.clientPort = 0;
+                    draft.raftPort = 0;
+                    draft.clusterSecret = token.token();
+                    draft.tokensFile = tokens.toString();
+                    draft.fsync = real.fsync();
+                    draft.storage = real.storage();
+                    draft.reads = real.reads();
+                });
+    }
+
+    private int untilCompiled(WarmUpRequests requests, int roundsMax) throws IOException {
+        int rounds = 0;
+        boolean isCompiling = true;
+        while (rounds < roundsMax && isWanted() && (isCompiling || rounds < ROUNDS_MIN)) {
+            long compiledBefore = compilerMillis();
+            long began = System.nanoTime();
+            requests.round();
+            rounds++;
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            isCompiling =
+                    100 * (compilerMillis() - compiledBefore) > QUIET_COMPILER_PERCENT * millis;
+        }
+        return rounds;
+    }
+
+    private static long compilerMillis() {
+        CompilationMXBean compiler = ManagementFactory.getCompilationMXBean();
+        return compiler != null && compiler.isCompilationTimeMonitoringSupported()
+                ? compiler.getTotalCompilationTime()
+                : 0;
+    }
+
+    private void deleteDirectory() throws IOException {
+        if (Files.exists(dir)) {
+            try (Stream<Path> all = Files.walk(dir)) {
+                for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+}
