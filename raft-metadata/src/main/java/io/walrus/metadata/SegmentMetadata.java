@@ -134,6 +134,9 @@ public record SegmentMetadata(
      * entry is acknowledged that it does not have.
      */
     public boolean isLost(ClusterMetadata view) {
+        if (state == SegmentState.OPEN && isHeldBy(leaderNode, view)) {
+            return false;
+        }
         boolean isOneEnough = state == SegmentState.SEALED || isHeldBy(leaderNode, view);
         return !isSealedEmpty() && holders(view).size() < (isOneEnough ? 1 : answersNeeded());
     }

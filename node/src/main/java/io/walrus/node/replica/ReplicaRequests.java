@@ -14,9 +14,6 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -86,11 +83,9 @@ public final class ReplicaRequests {
     private CompletionStage<Long> store(StoredSegment held, Command.Store request) {
         CompletionStage<Long> last = null;
         long offset = request.offset();
-        for (List<TimedEntry> same : TimedEntry.byTime(request.entries())) {
-            List<ByteBuffer> entries = same.stream().map(TimedEntry::stored).toList();
-            Instant appendedAt = Instant.ofEpochMilli(same.get(0).millis());
-            last = store.replicas().store(held, offset, entries, appendedAt);
-            offset += entries.size();
+        for (TimedEntry.Run run : TimedEntry.byTime(request.entries())) {
+            last = store.replicas().store(held, offset, run.entries(), run.appendedAt());
+            offset += run.entries().size();
         }
         return last;
     }
@@ -214,7 +209,7 @@ public final class ReplicaRequests {
                 && known.isAt(self.nodeId(), self.storeId());
     }
 
-    /** Who asks may have seen a change that this node has not: then it catches up first. */
+    /** Catches up before it refuses, because the sender may have newer metadata. */
     private CompletionStage<Reply> ifSegment(
             TopicMetadata topic,
             int number,

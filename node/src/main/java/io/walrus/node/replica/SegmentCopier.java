@@ -7,8 +7,6 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -197,10 +195,9 @@ final class SegmentCopier {
         CompletionStage<Long> last = CompletableFuture.completedStage(has);
         long offset = has;
         int most = (int) Math.min(entries.size(), count - has);
-        for (List<TimedEntry> same : TimedEntry.byTime(entries.subList(0, most))) {
-            List<ByteBuffer> stored = same.stream().map(TimedEntry::stored).toList();
-            last = here.copy(segment, offset, stored, Instant.ofEpochMilli(same.get(0).millis()));
-            offset += stored.size();
+        for (TimedEntry.Run run : TimedEntry.byTime(entries.subList(0, most))) {
+            last = here.copy(segment, offset, run.entries(), run.appendedAt());
+            offset += run.entries().size();
         }
         return last;
     }

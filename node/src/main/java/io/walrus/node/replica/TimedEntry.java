@@ -3,40 +3,49 @@ package io.walrus.node.replica;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An entry as the log keeps it, with its time. */
-record TimedEntry(long millis, ByteBuffer stored) {
+/**
+ * An entry between replicas: its time (i64, big-endian, milliseconds since 1970), then its bytes as
+ * the log keeps them.
+ */
+final class TimedEntry {
+    /** Entries in a row with the same time, which are written together. */
+    record Run(Instant appendedAt, List<ByteBuffer> entries) {}
+
+    private TimedEntry() {}
 
     static Buffer write(Entry entry) {
         return write(entry.timestampMillis(), entry.payload());
     }
 
     static Buffer write(long millis, ByteBuffer stored) {
+        if (stored.hasArray()) {
+            return Buffer.buffer(Long.BYTES + stored.remaining())
+                    .appendLong(millis)
+                    .appendBytes(
+                            stored.array(),
+                            stored.arrayOffset() + stored.position(),
+                            stored.remaining());
+        }
         ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + stored.remaining());
         bytes.putLong(millis).put(stored.duplicate());
         return Buffer.buffer(bytes.array());
     }
 
-    private static TimedEntry read(Buffer entry) {
-        ByteBuffer bytes = ByteBuffer.wrap(entry.getBytes());
-        return new TimedEntry(bytes.getLong(), bytes.slice());
-    }
-
-    /** Entries in a row with the same time are written together. */
-    static List<List<TimedEntry>> byTime(List<Buffer> entries) {
-        var groups = new ArrayList<List<TimedEntry>>();
+    static List<Run> byTime(List<Buffer> entries) {
+        var runs = new ArrayList<Run>();
+        Run run = null;
         for (Buffer entry : entries) {
-            TimedEntry next = read(entry);
-            boolean isNew =
-                    groups.isEmpty()
-                            || groups.get(groups.size() - 1).get(0).millis() != next.millis();
-            if (isNew) {
-                groups.add(new ArrayList<>());
+            long millis = entry.getLong(0);
+            if (run == null || run.appendedAt().toEpochMilli() != millis) {
+                run = new Run(Instant.ofEpochMilli(millis), new ArrayList<>());
+                runs.add(run);
             }
-            groups.get(groups.size() - 1).add(next);
+            run.entries().add(ByteBuffer.wrap(entry.getBytes(Long.BYTES, entry.length())));
         }
-        return groups;
+        return runs;
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.node.storage;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +86,12 @@ public final class DurableQuorum {
     }
 
     private long highest(int place) {
-        long[] sorted = positions.values().stream().mapToLong(Long::longValue).sorted().toArray();
+        var sorted = new long[positions.size()];
+        int at = 0;
+        for (long position : positions.values()) {
+            sorted[at++] = position;
+        }
+        Arrays.sort(sorted);
         return sorted[sorted.length - place];
     }
 

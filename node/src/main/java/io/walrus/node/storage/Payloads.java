@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Copies payloads between Vert.x buffers, which the wire uses, and those of the log. */
@@ -20,7 +21,11 @@ public final class Payloads {
     }
 
     public static List<Buffer> of(List<Entry> entries) {
-        return entries.stream().map(Payloads::of).toList();
+        var payloads = new ArrayList<Buffer>(entries.size());
+        for (Entry entry : entries) {
+            payloads.add(of(entry));
+        }
+        return payloads;
     }
 
     /** Behind the time of its append: i64, big-endian, milliseconds since 1970. */

@@ -29,7 +29,7 @@ final class QueuedAppend {
         this.observer = observer;
     }
 
-    private static long bytesOf(List<ByteBuffer> payloads) {
+    static long bytesOf(List<ByteBuffer> payloads) {
         long bytes = 0;
         for (ByteBuffer payload : payloads) {
             bytes += payload.remaining();

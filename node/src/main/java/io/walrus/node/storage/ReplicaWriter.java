@@ -73,7 +73,7 @@ final class ReplicaWriter {
         }
         try {
             boolean isNext = queue.isEmpty() && !isFenced && offset == next;
-            return isNext && bytesOf(entries) <= SegmentWriter.AT_ONCE_BYTES_MAX
+            return isNext && QueuedAppend.bytesOf(entries) <= SegmentWriter.AT_ONCE_BYTES_MAX
                     ? wal.tryAppendBatchAsync(stream, entries, appendedAt)
                             .map(appended -> appended(entries.size(), appended))
                             .orElse(null)
@@ -86,10 +86,6 @@ final class ReplicaWriter {
                 schedule();
             }
         }
-    }
-
-    private static long bytesOf(List<ByteBuffer> entries) {
-        return entries.stream().mapToLong(ByteBuffer::remaining).sum();
     }
 
     /** The same for entries that another node has; also behind a fence. */

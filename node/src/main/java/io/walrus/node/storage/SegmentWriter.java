@@ -33,9 +33,9 @@ final class SegmentWriter {
     private static final int READ_AT_ONCE_BYTES_MAX = 64 << 10;
 
     /** A lease that is late for two seconds is lost. */
-    private static final int LEASE_LOOKS_MAX = 200;
+    private static final int LEASE_POLLS_MAX = 200;
 
-    private static final int LEASE_LOOK_MILLIS = 10;
+    private static final int LEASE_POLL_MILLIS = 10;
 
     private final StoredSegment segment;
     private final long epoch;
@@ -393,7 +393,7 @@ final class SegmentWriter {
         long end = result.firstOffset() + write.size();
         quorum.ownDurable(end);
         return quorum.reached(end)
-                .thenCompose(reached -> untilLeaseIsClear(end, LEASE_LOOKS_MAX))
+                .thenCompose(reached -> untilLeaseIsClear(end, LEASE_POLLS_MAX))
                 .thenRun(() -> acknowledge(write, result.firstOffset()));
     }
 
@@ -402,14 +402,14 @@ final class SegmentWriter {
      * away, so that all entries stay. Until that is clear they are neither acknowledged nor given
      * up.
      */
-    private CompletionStage<Void> untilLeaseIsClear(long end, int looks) {
-        if (looks == 0 || quorum.isSealedBehind(end) || !gate.isLate(segment.id(), epoch)) {
+    private CompletionStage<Void> untilLeaseIsClear(long end, int polls) {
+        if (polls == 0 || quorum.isSealedBehind(end) || !gate.isLate(segment.id(), epoch)) {
             return CompletableFuture.completedStage(null);
         }
         return CompletableFuture.supplyAsync(
-                        () -> untilLeaseIsClear(end, looks - 1),
+                        () -> untilLeaseIsClear(end, polls - 1),
                         CompletableFuture.delayedExecutor(
-                                LEASE_LOOK_MILLIS, TimeUnit.MILLISECONDS, workers))
+                                LEASE_POLL_MILLIS, TimeUnit.MILLISECONDS, workers))
                 .thenCompose(next -> next);
     }
 
