@@ -397,12 +397,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     }
 
     private void setDeadline(PendingRequest request) {
-        long millis = request.patienceMillis;
-        if (request.command instanceof Command.Wait wait) {
-            millis += wait.timeoutMillis();
-        } else if (request.command instanceof GroupCommand.Take take) {
-            millis += take.waitMillis();
-        }
+        long millis = request.patienceMillis + request.command.waitMillis();
         long deadline = request.calledNanos + TimeUnit.MILLISECONDS.toNanos(millis);
         boolean isBehindOthers =
                 !waiting.isEmpty() || session != null && !session.inFlight().isEmpty();

@@ -22,6 +22,25 @@ public sealed interface Command extends Request {
         return VerbIndex.of(this);
     }
 
+    /** The entries that the request carries; most carry none. */
+    default List<Buffer> entries() {
+        return List.of();
+    }
+
+    /** The bytes of all its entries. */
+    default long entryBytes() {
+        long bytes = 0;
+        for (Buffer entry : entries()) {
+            bytes += entry.length();
+        }
+        return bytes;
+    }
+
+    /** How long the server may hold the request while it has no entry for it. */
+    default int waitMillis() {
+        return 0;
+    }
+
     /** Every command that speaks of one topic, and can be routed by it. */
     sealed interface OnTopic extends Command {
         /** The topic's name, checked. */
@@ -45,6 +64,11 @@ public sealed interface Command extends Request {
     record Put(String topic, Buffer payload) implements OnTopic {
         public Put {
             TopicName.check(topic);
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return List.of(payload);
         }
 
         @Override
@@ -86,6 +110,11 @@ public sealed interface Command extends Request {
         }
 
         @Override
+        public List<Buffer> entries() {
+            return List.of(payload);
+        }
+
+        @Override
         public String toString() {
             return "APPEND " + topic + " (" + payload.length() + " bytes)";
         }
@@ -99,6 +128,11 @@ public sealed interface Command extends Request {
         public AppendTo {
             TopicName.check(topic);
             Range.segment(segment);
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return List.of(payload);
         }
 
         @Override
@@ -319,6 +353,11 @@ public sealed interface Command extends Request {
             TopicName.check(topic);
             Range.segmentOrShared(segment, offset);
             Range.timeout(timeoutMillis);
+        }
+
+        @Override
+        public int waitMillis() {
+            return timeoutMillis;
         }
 
         /** Whether the place waited for is that of the shared cursor. */

@@ -1,7 +1,6 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
-import java.util.List;
 
 /** Writes commands as frames, many into one buffer; keeps no state, so any thread may call it. */
 public final class CommandWriter {
@@ -32,39 +31,25 @@ public final class CommandWriter {
      * before it sends.
      */
     public static long bodyBytesMax(Command command) {
-        long bytes = SMALL_BODY_BYTES_MAX;
-        if (command instanceof Command.Put put) {
-            bytes = Verb.PUT.ascii().length + 2L + put.topic().length() + put.payload().length();
-        } else if (command instanceof Command.Append append) {
-            bytes =
-                    Verb.APPEND.ascii().length
-                            + 2L
-                            + append.topic().length()
-                            + append.payload().length();
-        } else if (command instanceof Command.AppendTo append) {
-            bytes += append.payload().length();
-        } else if (command instanceof Command.Auth auth) {
-            bytes += UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
-        } else if (command instanceof Command.AppendBatch batch) {
-            bytes += bytesOf(batch.entries());
-        } else if (command instanceof Command.BatchTo batch) {
-            bytes += bytesOf(batch.entries());
-        } else if (command instanceof Command.Store store) {
-            bytes += bytesOf(store.entries());
-        } else if (command instanceof Command.AppendNumbered numbered) {
-            bytes = NUMBERED_HEAD_BYTES_MAX + numbered.topic().length();
-            bytes += bytesOf(numbered.entries());
-        } else if (command instanceof GroupCommand.OfReceipts some) {
-            bytes += some.receipts().size() * (long) Receipt.BYTES_MAX;
+        if (command instanceof Command.Put || command instanceof Command.Append) {
+            String topic = ((Command.OnTopic) command).topic();
+            return command.verb().ascii().length + 2L + topic.length() + command.entryBytes();
         }
-        return bytes;
+        long lengths = command instanceof Command.AppendTo ? 0 : command.entries().size();
+        return headBytesMax(command) + lengths * EntriesFormat.LENGTH_BYTES + command.entryBytes();
     }
 
-    private static long bytesOf(List<Buffer> entries) {
-        long bytes = 0;
-        for (Buffer entry : entries) {
-            bytes += EntriesFormat.LENGTH_BYTES + entry.length();
+    /** All but the entries. */
+    private static long headBytesMax(Command command) {
+        if (command instanceof Command.AppendNumbered numbered) {
+            return NUMBERED_HEAD_BYTES_MAX + numbered.topic().length();
         }
-        return bytes;
+        if (command instanceof Command.Auth auth) {
+            return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
+        }
+        if (command instanceof GroupCommand.OfReceipts some) {
+            return SMALL_BODY_BYTES_MAX + some.receipts().size() * (long) Receipt.BYTES_MAX;
+        }
+        return SMALL_BODY_BYTES_MAX;
     }
 }

@@ -44,7 +44,7 @@ final class GroupVerbs {
             new VerbRow<>(
                     GroupCommand.State.class,
                     Effect.NONE,
-                    Group.LOOK,
+                    Group.READ_ONLY,
                     Access.READ,
                     ReplyForm.JSON,
                     "GROUP <topic> <group>",
@@ -55,7 +55,7 @@ final class GroupVerbs {
             new VerbRow<>(
                     GroupCommand.Names.class,
                     Effect.NONE,
-                    Group.LOOK,
+                    Group.READ_ONLY,
                     Access.READ,
                     ReplyForm.JSON,
                     "GROUPS <topic>",

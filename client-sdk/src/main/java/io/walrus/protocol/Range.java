@@ -33,11 +33,10 @@ final class Range {
 
     private static void segmentOr(String zero, int segment, long offset) {
         offset(offset);
-        check(0 <= segment, "a segment is a number from 1, or 0 for " + zero, segment);
-        check(
-                segment > 0 || offset == 0,
-                "the offset beside segment 0 (" + zero + ") is 0",
-                offset);
+        if (segment < 1) {
+            check(segment == 0, "a segment is a number from 1, or 0 for " + zero, segment);
+            check(offset == 0, "the offset beside segment 0 (" + zero + ") is 0", offset);
+        }
     }
 
     static void offset(long offset) {

@@ -25,7 +25,7 @@ public enum Verb {
     GET(
             Command.Get.class,
             Effect.ONCE,
-            Group.TAKE,
+            Group.SHARED_CURSOR,
             Access.READ,
             ReplyForm.PAYLOAD,
             "GET <topic>",
@@ -33,7 +33,7 @@ public enum Verb {
     FETCH(
             Command.Fetch.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.FETCHED,
             "FETCH <topic> <segment> <offset>",
@@ -50,7 +50,7 @@ public enum Verb {
     STATE(
             Command.State.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.ANY_ON_TOPIC,
             ReplyForm.JSON,
             "STATE <topic>",
@@ -58,7 +58,7 @@ public enum Verb {
     METRICS(
             Command.Metrics.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.TOKEN,
             ReplyForm.JSON,
             "METRICS",
@@ -117,7 +117,7 @@ public enum Verb {
     FIND(
             Command.Find.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.WRITE,
             ReplyForm.PLACE_OR_EMPTY,
             "FIND <topic> <segment> <producer> <sequence>",
@@ -127,7 +127,7 @@ public enum Verb {
     READ(
             Command.Read.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.BATCH,
             "READ <topic> <segment> <offset> <maxBytes>",
@@ -137,7 +137,7 @@ public enum Verb {
     READT(
             Command.ReadTimed.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.BATCH,
             "READT <topic> <segment> <offset> <maxBytes>",
@@ -146,7 +146,7 @@ public enum Verb {
     PEEK(
             Command.Peek.class,
             Effect.NONE,
-            Group.TAKE,
+            Group.SHARED_CURSOR,
             Access.READ,
             ReplyForm.PAYLOAD,
             "PEEK <topic>",
@@ -154,7 +154,7 @@ public enum Verb {
     GETB(
             Command.GetBatch.class,
             Effect.ONCE,
-            Group.TAKE,
+            Group.SHARED_CURSOR,
             Access.READ,
             ReplyForm.ENTRIES,
             "GETB <topic> <maxEntries> <maxBytes>",
@@ -163,7 +163,7 @@ public enum Verb {
     GETM(
             Command.GetCounted.class,
             Effect.ONCE,
-            Group.TAKE,
+            Group.SHARED_CURSOR,
             Access.READ,
             ReplyForm.ENTRIES,
             "GETM <topic> <maxEntries> <maxBytes>",
@@ -172,7 +172,7 @@ public enum Verb {
     CURSOR(
             Command.Cursor.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.PLACE,
             "CURSOR <topic> <name>",
@@ -181,7 +181,7 @@ public enum Verb {
     CURSORS(
             Command.Cursors.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.JSON,
             "CURSORS <topic>",
@@ -229,7 +229,7 @@ public enum Verb {
     TOPICS(
             Command.Topics.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.TOKEN,
             ReplyForm.JSON,
             "TOPICS",
@@ -255,7 +255,7 @@ public enum Verb {
     PLACE(
             Command.PlaceAt.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.PLACE,
             "PLACE <topic> <epochMillis>",
@@ -264,7 +264,7 @@ public enum Verb {
     PLACEIN(
             Command.PlaceIn.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.READ,
             ReplyForm.PLACE,
             "PLACEIN <topic> <segment> <epochMillis>",
@@ -273,7 +273,7 @@ public enum Verb {
     HELLO(
             Command.Hello.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.EVERYBODY,
             ReplyForm.JSON,
             "HELLO",
@@ -377,7 +377,7 @@ public enum Verb {
     EXCESS(
             Command.Excess.class,
             Effect.NONE,
-            Group.LOOK,
+            Group.READ_ONLY,
             Access.ADMIN,
             ReplyForm.JSON,
             "EXCESS <topic> <retention>",
@@ -418,11 +418,11 @@ public enum Verb {
         /** Adds entries; any number together, each topic's in order. */
         APPEND,
         /** Reads under the shared cursor; each topic's requests are served in order. */
-        TAKE,
+        SHARED_CURSOR,
         /** Creates topics; any number together. */
         CREATE,
         /** Changes nothing. */
-        LOOK,
+        READ_ONLY,
         /** Alone. */
         CHANGE,
         /** Between nodes: begun in order, any number together. */
@@ -485,7 +485,8 @@ public enum Verb {
         this.ascii = name().getBytes(StandardCharsets.US_ASCII);
     }
 
-    Class<? extends Command> kind() {
+    /** The record of its requests. */
+    public Class<? extends Command> kind() {
         return row.kind();
     }
 

@@ -40,6 +40,14 @@ class ProtocolPageTest {
                                 + " \\|");
     }
 
+    @ParameterizedTest
+    @EnumSource(Verb.class)
+    void thePageWarnsOfExactlyTheVerbsThatMustNotBeRepeated(Verb verb) throws IOException {
+        String table = page().split("sent again, it may")[1].split("\n\n")[0];
+
+        assertThat(table.contains("`" + verb + "`")).isEqualTo(verb.effect() == Verb.Effect.ONCE);
+    }
+
     @Test
     void limitsOnThePageAreThoseOfTheCode() throws IOException {
         assertThat(FrameParser.FRAME_BYTES_MAX).isEqualTo(1 << 20);

@@ -28,8 +28,8 @@ class VerbUsageTest {
 
     private static Buffer valueOf(String argument) {
         return switch (argument) {
-            case "topic", "name", "group", "deadLetters", "payload", "token" ->
-                    Wire.latin("orders");
+            case "topic", "name", "group", "payload", "token" -> Wire.latin("orders");
+            case "deadLetters" -> Wire.latin("orders.dead");
             case "entries" -> row(Wire.latin("an entry"));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count" -> Wire.latin("1");

@@ -54,6 +54,21 @@ class OneNodeWireTest {
     }
 
     @Test
+    void readBehindAWaitBringsTheAwaitedEntry() {
+        client.sendBytes(
+                RawClient.frames(
+                        "REGISTER events", "WAIT events 1 0 60000", "READ events 1 0 100"));
+        assertThat(client.receive()).isEqualTo("OK");
+
+        try (RawClient producer = node.connect()) {
+            producer.ask("PUT events new");
+        }
+
+        assertThat(client.receive()).isEqualTo("OK");
+        assertThat(client.receive()).startsWith("OK 1 1 1 ").endsWith("new");
+    }
+
+    @Test
     void drainWithoutAnotherNodeIsRefused() {
         client.ask("REGISTER events");
         assertThat(client.ask("DRAIN")).startsWith("ERR NO_LEADER ").contains("leads as before");

@@ -7,6 +7,7 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.nio.ByteBuffer;
@@ -72,6 +73,11 @@ final class AppendBatcher {
                 sendAtomic(Destination.of(batch.topic(), batch.segment()), -1, batch.entries(), i);
             } else if (request instanceof Command.AppendNumbered numbered) {
                 addNumbered(numbered, i);
+            } else {
+                settle.settle(
+                        i,
+                        new Reply.Err(
+                                ErrorCode.UNSUPPORTED, "this server does not serve " + request));
             }
         }
         sendAll();

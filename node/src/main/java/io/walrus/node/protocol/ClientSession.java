@@ -40,7 +40,8 @@ final class ClientSession {
     /** The tail of {@link #unanswered} that is not begun yet. */
     private final Deque<RequestBatch> waiting = new ArrayDeque<>();
 
-    private Verb.Group runningGroup = Verb.Group.LOOK;
+    private Verb.Group runningGroup = Verb.Group.READ_ONLY;
+    private boolean hasShortReplies;
     private int running;
     private int inFlightRequests;
     private long inFlightBytes;
@@ -105,6 +106,7 @@ final class ClientSession {
         while (!waiting.isEmpty() && mayStart(waiting.peek())) {
             RequestBatch batch = waiting.poll();
             runningGroup = batch.group;
+            hasShortReplies = batch.hasShortReplies();
             running++;
             dispatcher.start(
                     batch, (index, reply) -> settle(batch, index, reply), this::afterSettling);
@@ -116,7 +118,7 @@ final class ClientSession {
 
     /** Short replies go out with the next ones; large ones show whether the peer takes them. */
     private void flushIfLarge() {
-        if (!RequestBatch.hasShortReplies(runningGroup)) {
+        if (!hasShortReplies) {
             flush();
         }
     }

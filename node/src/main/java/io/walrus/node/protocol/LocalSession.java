@@ -82,7 +82,7 @@ final class LocalSession {
 
     /** Carries out one command; the answer is called once, also for a refusal. */
     void ask(Command command, Consumer<Reply> answer) {
-        long bytes = RequestBatch.bytesOf(command);
+        long bytes = command.entryBytes();
         if (bytes > options.frameBytesMax()) {
             answer.accept(tooLarge(bytes));
             return;

@@ -39,7 +39,7 @@ final class RequestBatch {
         this.replies = new Reply[requests.size()];
         long sum = 0;
         for (Request request : requests) {
-            sum += bytesOf(request);
+            sum += request instanceof Command command ? command.entryBytes() : 0;
         }
         this.bytes = sum;
     }
@@ -53,13 +53,28 @@ final class RequestBatch {
             int to = from + 1;
             while (to < requests.size()
                     && to - from < sizeMax(group)
-                    && groupOf(requests.get(to)) == group) {
+                    && groupOf(requests.get(to)) == group
+                    && !readsWhatIsAwaited(requests.get(to - 1), requests.get(to))) {
                 to++;
             }
-            batches.add(new RequestBatch(group, new ArrayList<>(requests.subList(from, to))));
+            batches.add(
+                    new RequestBatch(
+                            group,
+                            to - from == requests.size()
+                                    ? requests
+                                    : List.copyOf(requests.subList(from, to))));
             from = to;
         }
         return batches;
+    }
+
+    /** Such a READ starts when its WAIT is over, so that a consumer needs one round trip. */
+    private static boolean readsWhatIsAwaited(Request before, Request request) {
+        return before instanceof Command.Wait wait
+                && request instanceof Command.Read read
+                && wait.topic().equals(read.topic())
+                && wait.segment() == read.segment()
+                && wait.offset() == read.offset();
     }
 
     /** Whether batches of that group may run together. */
@@ -69,50 +84,26 @@ final class RequestBatch {
                 || group == Verb.Group.WORK;
     }
 
-    /** Whether no reply of that group holds entries. */
-    static boolean hasShortReplies(Verb.Group group) {
+    /** Whether no reply holds entries. */
+    boolean hasShortReplies() {
         return switch (group) {
             case APPEND, REPLICATE, CREATE, CHANGE -> true;
-            case TAKE, LOOK, WORK -> false;
+            case READ_ONLY -> size() == 1 && requests.get(0) instanceof Command.Wait;
+            case SHARED_CURSOR, WORK -> false;
         };
     }
 
     private static int sizeMax(Verb.Group group) {
         return switch (group) {
             case APPEND, REPLICATE -> APPENDS_MAX;
-            case TAKE, LOOK, WORK -> READS_MAX;
+            case SHARED_CURSOR, READ_ONLY, WORK -> READS_MAX;
             case CREATE -> CREATIONS_MAX;
             case CHANGE -> 1;
         };
     }
 
     private static Verb.Group groupOf(Request request) {
-        return request instanceof Command command ? command.verb().group() : Verb.Group.LOOK;
-    }
-
-    static long bytesOf(Request request) {
-        if (request instanceof Command.Put put) {
-            return put.payload().length();
-        }
-        if (request instanceof Command.Append append) {
-            return append.payload().length();
-        }
-        if (request instanceof Command.AppendTo append) {
-            return append.payload().length();
-        }
-        if (request instanceof Command.AppendBatch batch) {
-            return batch.entries().stream().mapToLong(Buffer::length).sum();
-        }
-        if (request instanceof Command.AppendNumbered numbered) {
-            return numbered.entries().stream().mapToLong(Buffer::length).sum();
-        }
-        if (request instanceof Command.Store store) {
-            return store.entries().stream().mapToLong(Buffer::length).sum();
-        }
-        if (request instanceof Command.BatchTo batch) {
-            return batch.entries().stream().mapToLong(Buffer::length).sum();
-        }
-        return 0;
+        return request instanceof Command command ? command.verb().group() : Verb.Group.READ_ONLY;
     }
 
     void settle(int index, Reply reply) {

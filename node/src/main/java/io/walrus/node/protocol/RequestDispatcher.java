@@ -137,7 +137,7 @@ final class RequestDispatcher {
                     .start(requests);
             return;
         }
-        if (group == Verb.Group.TAKE && !isPeer) {
+        if (group == Verb.Group.SHARED_CURSOR && !isPeer) {
             router.askInOrder(
                     requests.stream().map(Command.OnTopic.class::cast).toList(),
                     () -> !isLeft,

@@ -34,8 +34,9 @@ import java.util.function.LongSupplier;
  * WAIT requests, which are answered once there is an entry at a position.
  *
  * <p>A position on this node is checked when entries of its topic are acknowledged, when the
- * metadata changes, and at each tick. A position on another node is checked at each tick with a
- * WAIT of no duration, so that it blocks no other replies there. Any thread; nothing blocks.
+ * metadata changes, and at each tick. A position on another node is checked when {@link
+ * LeaderWatches} reports an entry and at each tick, with a WAIT of no duration, so that it blocks
+ * no other replies there. Any thread; nothing blocks.
  */
 final class LongPolls {
 
@@ -47,6 +48,7 @@ final class LongPolls {
     private final SegmentStore store;
     private final PeerLinks peers;
     private final SharedCursors cursors;
+    private final LeaderWatches watches;
     private final LongSupplier clockNanos;
     private final Map<String, Set<LongPoll>> pollsByTopic = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -58,12 +60,14 @@ final class LongPolls {
             SegmentStore store,
             PeerLinks peers,
             SharedCursors cursors,
+            LeaderWatches watches,
             LongSupplier clockNanos) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
         this.cursors = cursors;
+        this.watches = watches;
         this.clockNanos = clockNanos;
     }
 
@@ -89,12 +93,7 @@ final class LongPolls {
         poll.look();
     }
 
-    /** New entries of the topic can be read. */
-    void onAcked(StoredTopic topic) {
-        lookAgain(topic.name());
-    }
-
-    /** The metadata of that topic has changed. */
+    /** The topic has new entries, or its metadata has changed. */
     void lookAgain(String topic) {
         Set<LongPoll> polls = pollsByTopic.get(topic);
         if (polls != null) {
@@ -201,6 +200,12 @@ final class LongPolls {
         return peers.ask(
                         node.get(),
                         new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0))
+                .andThen(
+                        asked -> {
+                            if (asked.result() instanceof Reply.Empty && wait.timeoutMillis() > 0) {
+                                watches.watch(nodeId, wait.topic(), wait.segment(), wait.offset());
+                            }
+                        })
                 .map(reply -> Optional.of(reply).filter(Reply.Ok.class::isInstance))
                 .toCompletionStage();
     }

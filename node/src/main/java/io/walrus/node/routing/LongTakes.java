@@ -103,6 +103,11 @@ final class LongTakes {
         }
     }
 
+    /** Whether workers wait for entries of the topic, or did since the last tick. */
+    boolean isWaitedFor(String topic) {
+        return linesByTopic.containsKey(topic);
+    }
+
     /** How many groups are remembered. */
     int groups() {
         return linesByTopic.values().stream().mapToInt(Map::size).sum();

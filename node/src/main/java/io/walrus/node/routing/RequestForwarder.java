@@ -94,7 +94,8 @@ final class RequestForwarder {
                 answerFromHere(
                         request,
                         held,
-                        here.apply(held).thenApply(reply -> ifStillHeld(held, reply)),
+                        SegmentHolders.retryOnDamage(segment.get(), here.apply(held))
+                                .thenApply(reply -> ifStillHeld(held, reply)),
                         holders.subList(1, holders.size()));
             } else {
                 toFirst(request, holders);

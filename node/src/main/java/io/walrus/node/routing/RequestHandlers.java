@@ -19,6 +19,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -53,6 +54,7 @@ final class RequestHandlers {
             Rollover rollover,
             TopicChanges changes,
             LongPolls longPolls,
+            LeaderWatches watches,
             Groups groups,
             ReplicaRequests replicas,
             TopicSizes sizes,
@@ -120,13 +122,41 @@ final class RequestHandlers {
         on(GroupCommand.Delete.class, workers::delete);
         on(GroupCommand.Names.class, workers::names);
 
-        on(Command.Store.class, (topic, it, request) -> replicas.store(topic, it, plain(request)));
+        on(
+                Command.Store.class,
+                (topic, it, request) -> {
+                    replicas.store(topic, it, plain(request));
+                    if (longTakes.isWaitedFor(it.topic())) {
+                        watches.watch(
+                                topic.lastSegment().leaderNode(),
+                                it.topic(),
+                                it.segment(),
+                                it.offset());
+                    }
+                });
         on(
                 Command.StoreCursor.class,
                 (topic, it, request) -> replicas.moveCursor(topic, it, plain(request)));
         on(Command.Fence.class, (topic, it, request) -> replicas.fence(topic, it, plain(request)));
         on(Command.Copy.class, (topic, it, request) -> replicas.copy(topic, it, plain(request)));
         on(Command.Raw.class, (topic, it, request) -> replicas.raw(topic, it, plain(request)));
+        requireAllHandled();
+    }
+
+    /** Fails every test of a node if a new verb lacks its line above. */
+    private void requireAllHandled() {
+        for (Verb verb : Verb.values()) {
+            boolean isElsewhere =
+                    verb.group() == Verb.Group.APPEND
+                            || verb == Verb.REGISTER
+                            || verb == Verb.STATE;
+            if (Command.OnTopic.class.isAssignableFrom(verb.kind())
+                    && !isElsewhere
+                    && !steps.containsKey(verb.kind())) {
+                throw new IllegalStateException(
+                        "expected a handler for " + verb + " in RequestHandlers, found none");
+            }
+        }
     }
 
     private void take(

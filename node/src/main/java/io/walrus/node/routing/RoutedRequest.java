@@ -67,7 +67,8 @@ record RoutedRequest(
         Verb verb = command.verb();
         boolean takesEntries =
                 verb == Verb.TAKE
-                        || verb.group() == Verb.Group.TAKE && verb.effect() == Verb.Effect.ONCE;
+                        || verb.group() == Verb.Group.SHARED_CURSOR
+                                && verb.effect() == Verb.Effect.ONCE;
         return (takesEntries || verb == Verb.WAIT) && !isConnected.getAsBoolean();
     }
 

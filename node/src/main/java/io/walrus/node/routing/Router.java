@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -111,7 +112,8 @@ public final class Router {
         this.unreplicated = new UnreplicatedSegments(self, metadata, store, rollover);
         this.lookup = new TopicLookup(metadata);
         this.changes = new TopicChanges(metadata, liveNodes, options.topicsMax());
-        this.longPolls = new LongPolls(self, metadata, store, peers, cursors, clockNanos);
+        var watches = new LeaderWatches(this::waitAt, this::wakeConsumers);
+        this.longPolls = new LongPolls(self, metadata, store, peers, cursors, watches, clockNanos);
         this.groups =
                 new Groups(
                         self,
@@ -141,16 +143,13 @@ public final class Router {
                         rollover,
                         changes,
                         longPolls,
+                        watches,
                         groups,
                         replication.requests(),
                         sizes,
                         retention,
                         clockNanos);
-        store.whenAcked(
-                topic -> {
-                    longPolls.onAcked(topic);
-                    handlers.longTakes().lookAgain(topic.name());
-                });
+        store.whenAcked(topic -> wakeConsumers(topic.name()));
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
     }
@@ -424,6 +423,18 @@ public final class Router {
         } else {
             replication.replaceDamaged(segment);
         }
+    }
+
+    private void wakeConsumers(String topic) {
+        longPolls.lookAgain(topic);
+        handlers.longTakes().lookAgain(topic);
+    }
+
+    private Future<Boolean> waitAt(int nodeId, Command.Wait wait) {
+        return metadata.view()
+                .node(nodeId)
+                .map(node -> peers.waitAt(node, wait))
+                .orElse(Future.succeededFuture(false));
     }
 
     private OptionalLong countOf(StoredSegment segment) {

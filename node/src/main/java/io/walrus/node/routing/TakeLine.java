@@ -53,6 +53,9 @@ final class TakeLine {
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private boolean isAsking;
 
+    /** Something has changed since the question under way was asked. */
+    private boolean isOutdated;
+
     TakeLine(Coordinator coordinator) {
         this.coordinator = coordinator;
     }
@@ -76,8 +79,8 @@ final class TakeLine {
                     first.request(),
                     reply -> {
                         boolean isAnswered = first.isAnswered(reply);
-                        goOn(isAnswered ? null : first);
-                        if (isAnswered) {
+                        boolean hasNews = goOn(isAnswered ? null : first);
+                        if (isAnswered || hasNews) {
                             look();
                         }
                     });
@@ -91,6 +94,7 @@ final class TakeLine {
     }
 
     private synchronized Waiting next() {
+        isOutdated = isAsking;
         if (isAsking) {
             return null;
         }
@@ -99,10 +103,11 @@ final class TakeLine {
         return next;
     }
 
-    private synchronized void goOn(Waiting back) {
+    private synchronized boolean goOn(Waiting back) {
         isAsking = false;
         if (back != null) {
             waiting.addFirst(back);
         }
+        return isOutdated;
     }
 }

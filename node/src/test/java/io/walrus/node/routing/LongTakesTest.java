@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Workers wait on their node until their group has something for them. */
@@ -17,7 +19,7 @@ class LongTakesTest {
     private final List<Reply> replies = new ArrayList<>();
     private long nowNanos;
     private Reply answer = Reply.empty();
-    private final LongTakes takes =
+    private LongTakes takes =
             new LongTakes((take, request, reply) -> reply.accept(answer), () -> nowNanos);
 
     @Test
@@ -47,6 +49,22 @@ class LongTakesTest {
         takes.lookAgain("pears", "billing");
 
         assertThat(replies).containsExactly(ENTRIES);
+    }
+
+    @Test
+    void entryThatComesDuringAQuestionIsAskedForWithoutATick() {
+        var questions = new ArrayDeque<Consumer<Reply>>();
+        takes = new LongTakes((take, request, reply) -> questions.add(reply), () -> nowNanos);
+        take("billing", 1_000);
+        questions.remove().accept(Reply.empty());
+        takes.lookAgain("orders");
+
+        takes.lookAgain("orders");
+        questions.remove().accept(Reply.empty());
+
+        assertThat(questions).hasSize(1);
+        questions.remove().accept(Reply.empty());
+        assertThat(questions).isEmpty();
     }
 
     private void take(String group, int waitMillis) {
