@@ -38,6 +38,7 @@ final class EngineRows {
                 rows.durable(100, 4),
                 rows.inFlight(),
                 rows.manyTopics(),
+                rows.tenThousandTopics(),
                 rows.readBack(),
                 rows.readCold(),
                 rows.reopen(),
@@ -87,10 +88,16 @@ final class EngineRows {
                 new Target.RatioAtLeast(5), all);
     }
 
+    private Row tenThousandTopics() {
+        Task loop = Task.of(FLIGHT).with("durability", EACH).with("threads", 2).with("topics", 10_000).with("inFlight", 1);
+        return appends("topics-10000", "10,000 topics, one durable append in flight each", "artemis-aio", TIMES,
+                new Target.RatioAtLeast(1), engines(loop, "artemis-aio", "walrus"));
+    }
+
     private Row readBack() {
         Task task = Task.of(SCAN).with("threads", 1).with("topics", 1).with("fillBytes", options.fillBytes() / 2);
         return new Row("read-back", "sequential read of one topic, warm, every checksum verified", RATE, "entries/s",
-                "mapped", COSTS, List.of(new Target.RatioAtLeast(0.5)),
+                "mapped", COSTS, List.of(new Target.RatioAtLeast(0.95)),
                 engines(task, "mapped", "walrus", "walrus-channel", "walrus-uring", "chronicle", "kafka"), RunDirectory::run);
     }
 
@@ -148,7 +155,7 @@ final class EngineRows {
     private Row consume(String name, String title, double entriesPerSecond) {
         boolean each = name.endsWith("each");
         Task task = Task.of(CONSUME).with("durability", each ? EACH : EVERY).with("fillBytes", options.fillBytes());
-        List<Participant> all = new ArrayList<>(engines(task, "walrus", "walrus-channel", "walrus-uring", "walrus-batches"));
+        List<Participant> all = new ArrayList<>(engines(task, "walrus", "walrus-channel", "walrus-uring", "walrus-batches", "walrus-in-place"));
         if (!each) {
             all.addAll(engines(task, "chronicle"));
         }

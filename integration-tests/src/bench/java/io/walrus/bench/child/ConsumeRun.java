@@ -6,7 +6,7 @@ import io.walrus.bench.engine.Ledger;
 import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.TopicConsumer;
 
-/** Fills the topics, consumes them with a thread each, then reopens and checks that every cursor stands where it should. */
+/** Fills the topics, consumes them again and again with a thread each, then reopens and checks that every cursor stands where it should. */
 final class ConsumeRun {
     private final Task task;
     private final Filler filler;
@@ -31,10 +31,9 @@ final class ConsumeRun {
             for (int i = 0; i < task.topics(); i++) {
                 int topic = i;
                 TopicConsumer consumer = engine.consumer(topic);
-                meter.start("consume-" + topic, () -> consume(topic, consumer));
+                meter.start("consume-" + topic, () -> consume(engine, topic, consumer));
             }
-            // Ends while all consumers still have something to take.
-            meter.measure(task, ledger.total() * 9 / 10).into(findings);
+            meter.measure(task, Long.MAX_VALUE).into(findings);
         }
         try (LogEngine engine = Engines.open(task.engine(), task.setup())) {
             for (int topic = 0; topic < task.topics(); topic++) {
@@ -44,8 +43,9 @@ final class ConsumeRun {
         return findings;
     }
 
-    private void consume(int topic, TopicConsumer consumer) throws Exception {
+    private void consume(LogEngine engine, int topic, TopicConsumer consumer) throws Exception {
         long[] count = {0};
+        long total = 0;
         while (!meter.stopped()) {
             int got =
                     consumer.take(
@@ -56,10 +56,11 @@ final class ConsumeRun {
                                 count[0]++;
                             });
             if (got == 0) {
-                meter.drained();
-                break;
+                engine.rewind(topic);
+                count[0] = 0;
             }
-            meter.count(topic, count[0]);
+            total += got;
+            meter.count(topic, total);
         }
         taken[topic] = count[0];
     }

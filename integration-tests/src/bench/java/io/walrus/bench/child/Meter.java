@@ -33,7 +33,6 @@ final class Meter {
     private volatile boolean ahead;
 
     private volatile boolean measuring;
-    private volatile boolean drained;
 
     Meter(int slots) {
         this.counts = new AtomicLongArray((slots + 1) * STRIDE);
@@ -74,11 +73,6 @@ final class Meter {
     /** Whether latencies count. */
     boolean measuring() {
         return measuring;
-    }
-
-    /** A worker ran out of work: the window ends now. */
-    void drained() {
-        drained = true;
     }
 
     void failed(Throwable problem) {
@@ -139,7 +133,7 @@ final class Meter {
     private void warmUp(double seconds, long operationsMax) {
         long started = System.nanoTime();
         double passed = 0;
-        while (!stopped && !drained && passed < 1) {
+        while (!stopped && passed < 1) {
             ahead = operations() > passed * operationsMax;
             LockSupport.parkNanos(LOOK_NANOS);
             passed = (System.nanoTime() - started) / (seconds * 1e9);
@@ -149,7 +143,7 @@ final class Meter {
 
     private void await(double seconds, long operationsMax) {
         long deadline = System.nanoTime() + (long) (seconds * 1e9);
-        while (!stopped && !drained && System.nanoTime() < deadline && operations() < operationsMax) {
+        while (!stopped && System.nanoTime() < deadline && operations() < operationsMax) {
             LockSupport.parkNanos(LOOK_NANOS);
         }
     }

@@ -5,6 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.bytes.SyncMode;
 import net.openhft.chronicle.queue.ChronicleQueue;
@@ -41,6 +43,7 @@ final class ChronicleKind implements EngineKind {
         private final EngineSetup setup;
         private final boolean durable;
         private final List<ChronicleQueue> queues = new ArrayList<>();
+        private final Map<Integer, ExcerptTailer> tailers = new ConcurrentHashMap<>();
 
         Chronicle(EngineSetup setup) {
             this.setup = setup;
@@ -97,7 +100,13 @@ final class ChronicleKind implements EngineKind {
 
         @Override
         public TopicConsumer consumer(int topic) {
-            return consumer(queue(topic).createTailer("consumer"));
+            tailers.put(topic, queue(topic).createTailer("consumer"));
+            return consumer(tailers.get(topic));
+        }
+
+        @Override
+        public void rewind(int topic) {
+            tailers.get(topic).toStart();
         }
 
         private static TopicConsumer consumer(ExcerptTailer tailer) {

@@ -55,6 +55,7 @@ public final class Engines {
         kinds.put("walrus-channel", new WalrusKind(Backend.FILE_CHANNEL, WalrusKind.Reads.ONE_BY_ONE));
         kinds.put("walrus-uring", new WalrusKind(Backend.IO_URING, WalrusKind.Reads.ONE_BY_ONE));
         kinds.put("walrus-batches", new WalrusKind(Backend.MAPPED, WalrusKind.Reads.BATCHES));
+        kinds.put("walrus-in-place", new WalrusKind(Backend.MAPPED, WalrusKind.Reads.IN_PLACE));
         kinds.put("rocksdb", new RocksKind());
         kinds.put("chronicle", new ChronicleKind());
         kinds.put("artemis-nio", new ArtemisKind(ArtemisKind.Disk.NIO));

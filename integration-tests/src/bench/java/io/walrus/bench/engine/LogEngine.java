@@ -20,6 +20,11 @@ public interface LogEngine extends Closeable {
         throw new EngineUnavailableException(getClass().getSimpleName() + " has no consuming reads here");
     }
 
+    /** Moves the topic's consumer back to the first entry; on the consumer's thread. */
+    default void rewind(int topic) throws IOException {
+        throw new EngineUnavailableException(getClass().getSimpleName() + " has no consuming reads here");
+    }
+
     /** Freezes a topic, where the engine knows such a thing. */
     default void seal(int topic) throws IOException {
         throw new EngineUnavailableException(getClass().getSimpleName() + " cannot seal");

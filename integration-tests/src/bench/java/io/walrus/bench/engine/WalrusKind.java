@@ -16,10 +16,12 @@ final class WalrusKind implements EngineKind {
     /** How entries are consumed. */
     enum Reads {
         ONE_BY_ONE,
-        BATCHES
+        BATCHES,
+        IN_PLACE
     }
 
     private static final int BATCH_BYTES = 64 << 10;
+    private static final int VISITED_ENTRIES = 100;
 
     private final Backend backend;
     private final Reads reads;
@@ -88,7 +90,16 @@ final class WalrusKind implements EngineKind {
             return switch (reads) {
                 case ONE_BY_ONE -> visitor -> takeOne(name, visitor);
                 case BATCHES -> visitor -> takeBatch(name, visitor);
+                case IN_PLACE -> visitor -> wal.visitNext(name, VISITED_ENTRIES, (offset, timestamp, payload) -> {
+                    visitor.see(payload);
+                    return true;
+                });
             };
+        }
+
+        @Override
+        public void rewind(int topic) {
+            wal.seek(setup.topicName(topic), "", 0);
         }
 
         private int takeOne(String name, EntryVisitor visitor) {

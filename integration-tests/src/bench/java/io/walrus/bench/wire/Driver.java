@@ -44,11 +44,15 @@ final class Driver implements Closeable {
                 .array();
     }
 
+    /** A request of text, as a frame. */
+    static byte[] frame(String request) {
+        byte[] body = request.getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(4 + body.length).order(ByteOrder.LITTLE_ENDIAN).putInt(body.length).put(body).array();
+    }
+
     /** Sends one request of text and returns the reply. */
     String ask(String request) throws IOException {
-        byte[] body = request.getBytes(StandardCharsets.UTF_8);
-        write(ByteBuffer.allocate(4 + body.length).order(ByteOrder.LITTLE_ENDIAN).putInt(body.length).put(body).flip());
-        return reply();
+        return send(frame(request));
     }
 
     /** Sends a frame and returns the reply. */

@@ -29,10 +29,14 @@ final class NodeRows {
     private static final double MICROS = 1_000;
     private static final long TAKEOVER_NANOS_MAX = 60_000_000_000L;
 
+    /** The runnable jar of another version, which then takes part in the row "pipelined". */
+    private static final String OTHER_JAR = System.getProperty("walrus.other.jar");
+
     private NodeRows() {}
 
     static List<WireRow> all() {
-        return List.of(pipelined(), oneInFlight(), forwarded(), rollover(), plannedStop(), takeover(), manyTopics(), idle());
+        return List.of(pipelined(), oneInFlight(), forwarded(), rollover(), plannedStop(), takeover(), takeoverOfReads(), manyTopics(), idle(),
+                FreshNodeRows.of("each"), FreshNodeRows.of("none"));
     }
 
     private static WireRow pipelined() {
@@ -48,7 +52,14 @@ final class NodeRows {
             }
         });
         who.put("embedded", NodeRows::embedded);
-        return new WireRow("pipelined", "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, no sync", "entries/s", who, List.of(0.2, 0.5), false);
+        if (OTHER_JAR != null) {
+            who.put("other version", setting -> {
+                try (Server node = Server.nodeOf(Path.of(OTHER_JAR), setting.dir(), "--fsync", "none")) {
+                    return pipelined(setting, node.port(), true);
+                }
+            });
+        }
+        return new WireRow("pipelined", "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, no sync", "entries/s", who, List.of(0.2, 0.5, 1.0), false);
     }
 
     private static double pipelined(WireBench.Setting setting, int port, boolean isNode) throws Exception {
@@ -191,11 +202,17 @@ final class NodeRows {
 
     private static WireRow takeover() {
         Map<String, WireRow.Script> who = new LinkedHashMap<>();
-        who.put("walrus", setting -> whenTheLeaderEnds(setting, Server::kill, NodeRows::untilWritable));
+        who.put("walrus", setting -> whenTheLeaderEnds(setting, Server::kill, untilOk(Driver.frame("PUT", "t"))));
         return new WireRow("takeover", "from SIGKILL of the topic's leader until a PUT through another node is acknowledged, three nodes", "ms", who, List.of(3_000.0), true);
     }
 
-    /** What a writer sees through a node that does not lead the topic. */
+    private static WireRow takeoverOfReads() {
+        Map<String, WireRow.Script> who = new LinkedHashMap<>();
+        who.put("walrus", setting -> whenTheLeaderEnds(setting, Server::kill, untilOk(Driver.frame("GET t"))));
+        return new WireRow("takeover-get", "from SIGKILL of the topic's leader until a GET through another node returns an older entry, three nodes", "ms", who, List.of(3_000.0), true);
+    }
+
+    /** What a client sees through a node that does not lead the topic. */
     @FunctionalInterface
     private interface Watch {
         double millis(WireBench.Setting setting, Driver driver) throws IOException;
@@ -226,15 +243,16 @@ final class NodeRows {
     }
 
     /** What was on its way when the leader died may have been written, and is told as unknown. */
-    private static double untilWritable(WireBench.Setting setting, Driver driver) throws IOException {
-        long began = System.nanoTime();
-        byte[] frame = Driver.frame("PUT", "t");
-        while (!driver.send(frame).equals("OK")) {
-            if (System.nanoTime() - began > TAKEOVER_NANOS_MAX) {
-                throw new IOException("no node took over");
+    private static Watch untilOk(byte[] frame) {
+        return (setting, driver) -> {
+            long began = System.nanoTime();
+            while (!driver.send(frame).startsWith("OK")) {
+                if (System.nanoTime() - began > TAKEOVER_NANOS_MAX) {
+                    throw new IOException("no node took over");
+                }
             }
-        }
-        return (System.nanoTime() - began) / MICROS / 1_000;
+            return (System.nanoTime() - began) / MICROS / 1_000;
+        };
     }
 
     private static WireRow manyTopics() {

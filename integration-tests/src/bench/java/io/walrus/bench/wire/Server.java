@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 
 /** A server in a process of its own, on a free port; closing kills it and removes its files. */
 public final class Server implements AutoCloseable {
+    private static final List<String> JVM_FLAGS = List.of("-Xms512m", "-Xmx512m", "-XX:+UseG1GC");
     private static final Pattern CLIENTS = Pattern.compile("clients +\\S+:(\\d+)");
     private static final Pattern RAFT = Pattern.compile("raft +(\\S+:\\d+)");
 
@@ -61,10 +63,24 @@ public final class Server implements AutoCloseable {
                 .orElse(Double.NaN);
     }
 
-    /** A node; {@code more} are its flags. */
+    /** A node, started by the {@code walrus} script; {@code more} are its flags. */
     public static Server node(Path dir, Map<String, String> environment, String... more) throws IOException {
+        Map<String, String> all = new HashMap<>(environment);
+        // Rows warm their nodes up with their own work, and an idle node must not disturb the run of a peer.
+        all.putIfAbsent("WALRUS_WARM_UP", "0");
+        all.put("JAVA_HOME", System.getProperty("java.home"));
+        all.put("JDK_JAVA_OPTIONS", String.join(" ", JVM_FLAGS));
+        return node(List.of(WalrusJar.path().resolveSibling("walrus").toString()), dir, all, more);
+    }
+
+    /** A node of another version. */
+    static Server nodeOf(Path jar, Path dir, String... more) throws IOException {
+        return node(java("-jar", jar.toString()), dir, Map.of(), more);
+    }
+
+    private static Server node(List<String> program, Path dir, Map<String, String> environment, String... more) throws IOException {
         Path own = Files.createTempDirectory(dir, "node");
-        List<String> command = java("-jar", WalrusJar.path().toString());
+        List<String> command = new ArrayList<>(program);
         command.addAll(List.of("node", "--data-dir", own.toString(), "--client-port", "0", "--raft-port", "0"));
         command.addAll(List.of(more));
         return new Server(command, environment, own).awaitReady("stop it with");
@@ -129,9 +145,8 @@ public final class Server implements AutoCloseable {
 
     /** The same flags for all. */
     private static List<String> java(String... program) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xms512m", "-Xmx512m", "-XX:+UseG1GC"));
+        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+        command.addAll(JVM_FLAGS);
         command.addAll(List.of(program));
         return command;
     }
