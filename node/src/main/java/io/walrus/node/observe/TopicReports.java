@@ -51,6 +51,7 @@ final class TopicReports {
                 .put("offset", topic.cursor().offset());
         ArrayNode list = row.putArray("segments");
         ClusterMetadata view = status.view();
+        row.put("retention", view.retentionOf(topic).word());
         var live = new LiveReplicas(view, status);
         for (SegmentMetadata segment : segments) {
             ObjectNode one = segment(topic, segment);

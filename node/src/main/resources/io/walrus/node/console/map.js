@@ -84,7 +84,7 @@ export class SegmentMap {
     const about = `${count(topic.segmentCount)} segment${topic.segmentCount === 1 ? '' : 's'}, ${count(topic.sealedEntries)} sealed ${entries(topic.sealedEntries)}`;
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
     const where = holders.length > 0 ? `on ${nodes(holders)}` : 'on no node';
-    return el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, el('small', {}, about), el('small', {}, where)), el('div', {className: 'cells'}, ...cells));
+    return el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, el('small', {}, about), el('small', {}, where), el('small', {}, `keeps ${topic.retention}`)), el('div', {className: 'cells'}, ...cells));
   }
 
   cell(topic, segment, wasOpen) {
