@@ -12,12 +12,12 @@ import java.util.List;
  */
 final class NumberedAppends {
 
-    private final PatientCalls calls;
+    private final RetryingCalls calls;
     private final String topic;
     private long topicId;
     private int openSegment;
 
-    NumberedAppends(PatientCalls calls, String topic) {
+    NumberedAppends(RetryingCalls calls, String topic) {
         this.calls = calls;
         this.topic = topic;
         findOpenSegment();

@@ -14,13 +14,13 @@ final class TimedEntries {
 
     private static final int BATCH_BYTES = 1 << 20;
 
-    private final PatientCalls calls;
+    private final RetryingCalls calls;
     private final String topic;
     private Place next;
     private boolean hasTimes = true;
     private boolean hasMissed;
 
-    TimedEntries(PatientCalls calls, String topic, Place start) {
+    TimedEntries(RetryingCalls calls, String topic, Place start) {
         this.calls = calls;
         this.topic = topic;
         this.next = start;

@@ -121,7 +121,7 @@ final class TopicExportCommand implements Runnable {
 
     /** A topic of that name may have been deleted and created again. */
     private void checkIsOf(ServerConnection connection, String name, EntryLine last) {
-        var entries = new TimedEntries(new PatientCalls(connection), name, last.place());
+        var entries = new TimedEntries(new RetryingCalls(connection), name, last.place());
         List<EntryLine> there = entries.read();
         if (entries.hasMissed()) {
             // What the topic keeps begins later; the note at the end says so.
@@ -145,7 +145,7 @@ final class TopicExportCommand implements Runnable {
     private void write(ServerConnection connection, String name, Place start, OutputStream out)
             throws IOException {
         Place end = ServerConnection.await(connection.client().end(name));
-        TimedEntries entries = new TimedEntries(new PatientCalls(connection), name, start);
+        TimedEntries entries = new TimedEntries(new RetryingCalls(connection), name, start);
         long count = 0;
         while (entries.next().compareTo(end) < 0) {
             List<EntryLine> batch = entries.read();

@@ -72,7 +72,7 @@ final class TopicImportCommand implements Runnable {
             connection.call(new Command.State(name));
             TopicImport run =
                     new TopicImport(
-                            new NumberedAppends(new PatientCalls(connection), name),
+                            new NumberedAppends(new RetryingCalls(connection), name),
                             name,
                             isStandardInput ? "standard input" : file,
                             kept);

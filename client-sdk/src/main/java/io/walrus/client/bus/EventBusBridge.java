@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 /**
  * Copies messages between addresses of the Vert.x event bus and of a {@link DurableEventBus}.
  *
- * <p><b>To topics.</b> The bridge is one more consumer of the address. Who sends by {@code request}
- * gets an empty reply when the message is durable, or the failure. What nobody waits for and cannot
- * be stored goes to the exception handler of the context that made the bridge.
+ * <p><b>To topics.</b> The bridge is one more consumer of the address. A sender that uses {@code
+ * request} gets an empty reply when the message is durable, or the failure. What nobody waits for
+ * and cannot be stored goes to the exception handler of the context that made the bridge.
  *
  * <p><b>From topics.</b> What was sent is done when a consumer replies, and comes again when it
  * fails or does not reply in time. What was published is done when the consumers have it. Where

@@ -218,7 +218,7 @@ public final class ClusterMember {
         heartbeats.send();
         drainRequest.tick();
         snapshotIfDue();
-        handOverIfDiskIsFull();
+        stepDownIfDiskIsFull();
     }
 
     /** Any thread; completes when the cluster has agreed, and not at all if this member stops. */
@@ -307,7 +307,7 @@ public final class ClusterMember {
     }
 
     /** The others go on without it: a leader that cannot write would keep all of them waiting. */
-    private void handOverIfDiskIsFull() {
+    private void stepDownIfDiskIsFull() {
         if (raftNode.waitsForRoom() && raftNode.isLeader()) {
             leader.live().stream()
                     .filter(id -> id != identity.nodeId())

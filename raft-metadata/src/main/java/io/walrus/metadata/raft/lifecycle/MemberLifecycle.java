@@ -516,7 +516,7 @@ public final class MemberLifecycle {
         }
     }
 
-    /** Whoever waits for this member to be in hears why it never will be. */
+    /** Fails the callers that wait for this member to join. */
     private void endReady() {
         failure.exceptionally(
                 cause -> {

@@ -183,7 +183,8 @@ public final class MemberRequests {
     }
 
     /**
-     * Whoever wants in may ask any member; it is passed on once, to the leader this member knows.
+     * A joining node may ask any member; the request is passed on once, to the leader this member
+     * knows.
      */
     public void forward(IncomingCall call) {
         forward(call, FeatureLevel.FIRST);

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * Asks again for a minute while no server can answer, so that a long command outlives the restart
  * of a node. Only for requests that may be sent twice. Blocks its caller.
  */
-final class PatientCalls {
+final class RetryingCalls {
 
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -24,7 +24,7 @@ final class PatientCalls {
     private long sinceNanos;
     private WalrusClientException unanswered;
 
-    PatientCalls(ServerConnection connection) {
+    RetryingCalls(ServerConnection connection) {
         this.connection = connection;
     }
 
