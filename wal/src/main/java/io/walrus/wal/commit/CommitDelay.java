@@ -41,6 +41,13 @@ final class CommitDelay {
      */
     private static final long SHORT_PAUSE_NANOS = 150_000;
 
+    /**
+     * After so long a yield another thread wants the processor, and sleeping gets it back sooner.
+     */
+    private static final long CONTENDED_NANOS = 500_000;
+
+    private static final long BACK_OFF_NANOS = 100_000_000;
+
     private final CommitQueue queue;
     private final long spinNanosMax;
     private long syncNanos;
@@ -50,6 +57,7 @@ final class CommitDelay {
     private int skipped;
     private int toSkip;
     private boolean wasPauseShort;
+    private long backOffEndNanos = System.nanoTime();
     private volatile long spinNanos;
     private volatile int yields;
 
@@ -101,11 +109,22 @@ final class CommitDelay {
     void awaitFirst(long nanos) {
         long began = System.nanoTime();
         long awakeNanos = Math.min(spinNanosMax, SHORT_PAUSE_NANOS);
-        while (wasPauseShort && queue.depth() == 0 && System.nanoTime() - began < awakeNanos) {
-            Thread.yield();
+        if (wasPauseShort && began - backOffEndNanos >= 0) {
+            spin(began, awakeNanos);
         }
         queue.sleep(nanos);
         wasPauseShort = System.nanoTime() - began < awakeNanos;
+    }
+
+    private void spin(long began, long nanos) {
+        long now = began;
+        while (queue.depth() == 0 && now - began < nanos) {
+            Thread.yield();
+            now = System.nanoTime();
+        }
+        if (now - began > CONTENDED_NANOS) {
+            backOffEndNanos = now + BACK_OFF_NANOS;
+        }
     }
 
     /** The expected size of the next group; 0 for no delay. Called once for each group. */
