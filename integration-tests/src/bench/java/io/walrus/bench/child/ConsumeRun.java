@@ -8,6 +8,8 @@ import io.walrus.bench.engine.TopicConsumer;
 
 /** Fills the topics, consumes them again and again with a thread each, then reopens and checks that every cursor stands where it should. */
 final class ConsumeRun {
+    private static final int PASSES_MAX = 8;
+
     private final Task task;
     private final Filler filler;
     private final Ledger ledger;
@@ -33,7 +35,8 @@ final class ConsumeRun {
                 TopicConsumer consumer = engine.consumer(topic);
                 meter.start("consume-" + topic, () -> consume(engine, topic, consumer));
             }
-            meter.measure(task, Long.MAX_VALUE).into(findings);
+            // The limit paces the warm-up, or ten consumers would leave the compiler no processor.
+            meter.measure(task, ledger.total() * PASSES_MAX).into(findings);
         }
         try (LogEngine engine = Engines.open(task.engine(), task.setup())) {
             for (int topic = 0; topic < task.topics(); topic++) {

@@ -57,14 +57,15 @@ final class AppendRuns {
             long answered = 0;
             long measured = 0;
             boolean isOver = false;
-            while (!isOver || answered < sent) {
+            while (!isOver) {
                 isOver = System.nanoTime() - clock.endNanos() >= 0;
                 sent = isOver ? sent : refill(appender, sent, answered + server.sizes().inFlight());
-                do {
+                long left = isOver ? 0 : server.sizes().inFlight() / 2;
+                while (sent - answered > left) {
                     int came = appender.acknowledged();
                     answered += came;
                     measured += clock.counts(System.nanoTime()) ? came : 0;
-                } while (sent - answered > server.sizes().inFlight() / 2);
+                }
             }
             check(connection, log, sent);
             return new double[] {measured / span.seconds()};

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -64,16 +65,12 @@ public final class NatsCluster implements Closeable {
         return BINARY;
     }
 
-    /** A connection of its own, with a stream of three replicas. */
-    Peers.Publisher client(int thread) throws Exception {
-        Connection connection = Nats.connect(addresses);
-        String subject = "t" + thread;
-        StreamConfiguration stream = StreamConfiguration.builder().name(subject).subjects(subject).replicas(3).storageType(StorageType.File).build();
+    /** Tries again while the servers start and elect a leader. */
+    private static <T> T whenStarted(Callable<T> call) throws Exception {
         long began = System.nanoTime();
         while (true) {
             try {
-                connection.jetStreamManagement().addStream(stream);
-                break;
+                return call.call();
             } catch (Exception notYet) {
                 if (System.nanoTime() - began > START_NANOS_MAX) {
                     throw notYet;
@@ -81,6 +78,14 @@ public final class NatsCluster implements Closeable {
                 TimeUnit.MILLISECONDS.sleep(200);
             }
         }
+    }
+
+    /** A connection of its own, with a stream of three replicas. */
+    Peers.Publisher client(int thread) throws Exception {
+        Connection connection = whenStarted(() -> Nats.connect(addresses));
+        String subject = "t" + thread;
+        StreamConfiguration stream = StreamConfiguration.builder().name(subject).subjects(subject).replicas(3).storageType(StorageType.File).build();
+        whenStarted(() -> connection.jetStreamManagement().addStream(stream));
         JetStream jetStream = connection.jetStream();
         return new Peers.Publisher() {
             @Override

@@ -34,6 +34,7 @@ public final class WireBench {
               --warm-rounds N  rounds first that do not count, where all runs share a node (2)
               --warm-gib N     memory kept touched and given to a run as it takes it, so that nobody pays for first use (6)
               --alone          only the first of each row: rounds without a table, to try a change
+              --first N        only the first N of each row
               --dir DIR        where the nodes write (target/bench-data)
               --quick          1 round of 1 s: a smoke test, not a measurement
               --check          exit 1 if a target is missed
@@ -49,7 +50,7 @@ public final class WireBench {
     private int warmGib = 6;
     private int warmRounds = 2;
     private boolean check;
-    private boolean isAlone;
+    private int participantsMax = Integer.MAX_VALUE;
     private Path dir = Path.of("target", "bench-data");
 
     private WireBench() {}
@@ -83,7 +84,8 @@ public final class WireBench {
                 case "--warm-gib" -> warmGib = Integer.parseInt(args[++i]);
                 case "--dir" -> dir = Path.of(args[++i]);
                 case "--check" -> check = true;
-                case "--alone" -> isAlone = true;
+                case "--alone" -> participantsMax = 1;
+                case "--first" -> participantsMax = Integer.parseInt(args[++i]);
                 case "--quick" -> {
                     rounds = 1;
                     seconds = 1;
@@ -104,7 +106,7 @@ public final class WireBench {
             for (WireRow row : rows) {
                 if (wanted.isEmpty() || wanted.contains(row.name())) {
                     Map<String, List<Double>> scores = scores(row, memory, progress);
-                    good &= isAlone || row.print(scores, out);
+                    good &= participantsMax == 1 || row.print(scores, out);
                 }
             }
         }
@@ -132,7 +134,7 @@ public final class WireBench {
 
     private List<Map.Entry<String, WireRow.Script>> participants(WireRow.Stage stage) {
         List<Map.Entry<String, WireRow.Script>> all = List.copyOf(stage.participants().entrySet());
-        return isAlone ? all.subList(0, 1) : all;
+        return all.subList(0, Math.min(participantsMax, all.size()));
     }
 
     private String title(int round) {
