@@ -43,11 +43,9 @@ final class BusyPoll implements SelectStrategy {
         if (hasSlept || hasTasks || !isIdle) {
             idleSinceNanos = now;
         }
-        hasSlept =
-                !hasTasks
-                        && !(isWorthIt
-                                && now - idleSinceNanos < limitNanos
-                                && now - backOffEndNanos >= 0);
+        boolean mayPoll =
+                isWorthIt && now - idleSinceNanos < limitNanos && now - backOffEndNanos >= 0;
+        hasSlept = !hasTasks && !mayPoll;
         if (hasSlept) {
             return SELECT;
         }

@@ -79,7 +79,7 @@ final class Redrive {
                 (at, letter) -> {
                     if (at >= from
                             && placeOf(letter) < state.next()
-                            && (letter.groupId() != 0 || mayBeDead(state, at, letter))) {
+                            && (letter.groupId() != 0 || mayBeDead(state, at))) {
                         places.putIfAbsent(placeOf(letter), at);
                     }
                 });
@@ -89,7 +89,7 @@ final class Redrive {
     }
 
     /** An old letter has no group id, so it may be that of a deleted group. */
-    private static boolean mayBeDead(GroupState state, long at, DeadLetter letter) {
+    private static boolean mayBeDead(GroupState state, long at) {
         return at >= state.redriven() && state.buried() > state.revived();
     }
 
