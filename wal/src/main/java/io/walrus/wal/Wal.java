@@ -237,8 +237,11 @@ public final class Wal implements Closeable {
      *     STOPPED if the move cannot be made durable
      */
     public Optional<Entry> readNext(String topic, boolean checkpoint) {
-        List<Entry> one = consume(topic, Integer.MAX_VALUE, 1, checkpoint);
-        return one.isEmpty() ? Optional.empty() : Optional.of(one.get(0));
+        Stream stream = openStream(topic);
+        Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
+        return checkpoint
+                ? cursor.readOne()
+                : StreamReader.read(stream, cursor.next(), 1, 1).stream().findFirst();
     }
 
     /**
@@ -246,16 +249,11 @@ public final class Wal implements Closeable {
      * but at least one if there is one.
      */
     public List<Entry> readBatch(String topic, int maxBytes, boolean checkpoint) {
-        return consume(topic, maxBytes, StreamReader.ENTRIES_MAX, checkpoint);
-    }
-
-    private List<Entry> consume(String topic, int maxBytes, int maxEntries, boolean checkpoint) {
         Stream stream = openStream(topic);
         Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
-        if (!checkpoint) {
-            return StreamReader.read(stream, cursor.next(), maxBytes, maxEntries);
-        }
-        return cursor.read(maxBytes, maxEntries);
+        return checkpoint
+                ? cursor.read(maxBytes)
+                : StreamReader.read(stream, cursor.next(), maxBytes, StreamReader.ENTRIES_MAX);
     }
 
     /**
@@ -281,8 +279,7 @@ public final class Wal implements Closeable {
      */
     public long visit(String topic, long offset, EntryVisitor visitor) {
         Stream stream = openStream(topic);
-        return StreamReader.visit(
-                stream, offset, Long.MAX_VALUE, Objects.requireNonNull(visitor, "visitor"));
+        return StreamReader.visit(stream, offset, Objects.requireNonNull(visitor, "visitor"));
     }
 
     /**

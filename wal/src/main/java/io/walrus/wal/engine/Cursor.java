@@ -5,9 +5,12 @@ import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.ReadConsistency;
 import io.walrus.wal.WalException;
 import io.walrus.wal.stream.PendingCommit;
+import io.walrus.wal.stream.SequentialReader;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamReader;
+import java.lang.invoke.VarHandle;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The next offset of one named reader. The monitor serializes moves and is held until a move is as
@@ -18,6 +21,7 @@ public final class Cursor {
     private final Engine engine;
     private final Stream stream;
     private final String name;
+    private final SequentialReader reader;
     private int slot;
     private volatile long next;
     private int unpersisted;
@@ -30,6 +34,7 @@ public final class Cursor {
         this.engine = engine;
         this.stream = stream;
         this.name = name;
+        this.reader = new SequentialReader(stream);
         this.slot = slot;
         this.next = next;
     }
@@ -59,26 +64,40 @@ public final class Cursor {
     }
 
     /** Reads at the cursor, and moves it behind the entries before they are returned. */
-    public synchronized List<Entry> read(int maxBytes, int maxEntries) {
+    public synchronized List<Entry> read(int maxBytes) {
         long from = next();
-        List<Entry> entries = StreamReader.read(stream, from, maxBytes, maxEntries);
+        List<Entry> entries = StreamReader.read(stream, from, maxBytes, StreamReader.ENTRIES_MAX);
         advance(from, from + entries.size());
         return entries;
     }
 
+    /** As {@link #read}, for one entry. */
+    public synchronized Optional<Entry> readOne() {
+        stream.requireNotDeleted();
+        long from = next();
+        if (from >= stream.visibleEnd()) {
+            return Optional.empty();
+        }
+        Entry entry = reader.read(from);
+        advance(from, from + 1);
+        return Optional.of(entry);
+    }
+
     /** Shows entries at the cursor to a visitor and moves it behind them; returns their number. */
     public synchronized int visit(int maxEntries, EntryVisitor visitor) {
+        stream.requireNotDeleted();
         long from = next();
         long end = Math.min(from + maxEntries, stream.visibleEnd());
+        if (end <= from) {
+            return 0;
+        }
         if (engine.options().reads() instanceof ReadConsistency.AtLeastOnce) {
-            long reached = StreamReader.visit(stream, from, end, visitor);
+            long reached = reader.visit(from, end, () -> {}, visitor);
             advance(from, reached);
             return (int) (reached - from);
         }
         // A first entry that cannot be read must leave the cursor where it is.
-        StreamReader.read(stream, from, 1, 1);
-        advance(from, end);
-        long reached = StreamReader.visit(stream, from, end, visitor);
+        long reached = reader.visit(from, end, () -> advance(from, end), visitor);
         if (reached < end) {
             move(reached);
         }
@@ -159,7 +178,12 @@ public final class Cursor {
      */
     private void store(long offset) {
         set(offset);
-        engine.cursorsDirty().set(true);
+        // All cursors share the mark, and reading it is cheaper than writing. The fence keeps the
+        // read behind the move.
+        VarHandle.fullFence();
+        if (!engine.cursorsDirty().get()) {
+            engine.cursorsDirty().set(true);
+        }
     }
 
     private void set(long offset) {

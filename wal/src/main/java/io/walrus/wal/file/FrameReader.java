@@ -98,6 +98,7 @@ public final class FrameReader {
      */
     public boolean visitFollowing(long endOffset, EntryVisitor visitor) {
         ByteBuffer bytes = window.bytes;
+
         ByteBuffer view = window.view;
         ByteBuffer payload = look(0, 0);
         int limit = Math.min(end, window.end()) - window.base;
@@ -108,9 +109,14 @@ public final class FrameReader {
         while (isWanted && offset < endOffset) {
             int next = at + FrameFormat.padded(length);
             int nextLength = FrameFormat.singleEntryBytes(bytes, next, limit - next, offset, salt);
-            if (nextLength < 0
-                    || FrameFormat.crcOf(bytes, next)
-                            != FrameFormat.crc(view, crc, next, nextLength)) {
+            if (nextLength < 0) {
+                break;
+            }
+            // FrameFormat.crc, which is too large for the JVM to inline.
+            var sum = new CRC32C();
+            sum.update(view.limit(next + FrameFormat.CRC_AT).position(next));
+            sum.update(view.limit(next + nextLength).position(next + FrameFormat.HEADER_BYTES));
+            if ((int) sum.getValue() != FrameFormat.crcOf(bytes, next)) {
                 break;
             }
             at = next;

@@ -105,11 +105,9 @@ public final class CursorSlotFormat {
     /** The slot's number is part of the sum: a copy in a wrong place is not taken for right. */
     private static int crc(ByteBuffer copy, int slot) {
         var crc = new CRC32C();
-        crc.update(copy.array(), 0, CRC);
-        crc.update(slot & 0xff);
-        crc.update(slot >>> 8 & 0xff);
-        crc.update(slot >>> 16 & 0xff);
-        crc.update(slot >>> 24);
+        int stored = copy.getInt(CRC);
+        crc.update(copy.putInt(CRC, slot).array(), 0, CRC + Integer.BYTES);
+        copy.putInt(CRC, stored);
         return (int) crc.getValue();
     }
 }

@@ -30,12 +30,12 @@ public final class FrameFormat {
     public static final int ALIGNMENT = 8;
     public static final int FLAG_BATCH = 1;
     public static final int LENGTH_BYTES = 4;
+    public static final int CRC_AT = 44;
 
     /** Most entries in one frame. */
     public static final int COUNT_MAX = 2_000;
 
     private static final int MAGIC = 0x4d524657; // "WFRM"
-    private static final int CRC_AT = 44;
 
     private FrameFormat() {}
 

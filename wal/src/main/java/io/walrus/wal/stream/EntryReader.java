@@ -1,24 +1,27 @@
 package io.walrus.wal.stream;
 
+import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
 import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 
 /**
  * Goes from entry to entry of a stream, through frames and files, up to the end that was visible at
  * first, without a lock. Each frame's checksum is verified before an entry of it is shown. Not
- * thread-safe; one for each read.
+ * thread-safe.
  */
 final class EntryReader {
 
     private final Stream stream;
-    private final long first;
+
     private final long end;
     private final StreamFile[] files;
+
+    /** Where this read began. */
+    private long first;
 
     /** The offset after this entry. */
     private long next;
@@ -64,18 +67,29 @@ final class EntryReader {
         return true;
     }
 
-    /** Shows entries to a visitor until it says stop, or up to an offset. */
+    /**
+     * Begins another read, of {@code [offset, endOffset)}, and goes to its first entry. False if
+     * that takes a new reader; this one is of no use then.
+     */
+    boolean resume(long offset, long endOffset) {
+        first = offset;
+        return next == offset && endOffset <= end && next();
+    }
+
+    /**
+     * Shows this entry and the following ones to a visitor until it says stop, or up to an offset.
+     */
     void visit(long endOffset, EntryVisitor visitor) {
-        boolean isWanted = true;
-        while (isWanted && next < endOffset && next()) {
+        boolean isWanted;
+        do {
             isWanted =
                     visitor.visit(
                             offset(), frame.timestampMillis(), frame.look(payloadAt, payloadBytes));
-            if (isWanted && !frame.isBatch()) {
+            if (isWanted && next < endOffset && !frame.isBatch()) {
                 isWanted = frame.visitFollowing(Math.min(endOffset, fileEnd), visitor);
                 next = frame.endOffset();
             }
-        }
+        } while (isWanted && next < endOffset && next());
     }
 
     /** The read is over; the next one will probably go on here. */
@@ -149,9 +163,9 @@ final class EntryReader {
         return payloadBytes;
     }
 
-    /** The payload, read-only, for as long as the caller likes. */
-    ByteBuffer keep() {
-        return frame.keep(payloadAt, payloadBytes);
+    /** This entry, valid for as long as the caller likes. */
+    Entry keep() {
+        return new Entry(offset(), frame.timestampMillis(), frame.keep(payloadAt, payloadBytes));
     }
 
     /** The last file that starts at or before an offset. */

@@ -33,14 +33,16 @@ public final class StreamReader {
     }
 
     /**
-     * Shows the entries of {@code [offset, endOffset)} to a visitor where they lie.
+     * Shows the entries from an offset on to a visitor where they lie.
      *
      * @return the offset after the last one that was visited
      * @throws WalException OUT_OF_RANGE before the start; DAMAGED if the first entry cannot be read
      */
-    public static long visit(Stream stream, long offset, long endOffset, EntryVisitor visitor) {
+    public static long visit(Stream stream, long offset, EntryVisitor visitor) {
         var from = new EntryReader(stream, offset);
-        from.visit(endOffset, visitor);
+        if (from.next()) {
+            from.visit(Long.MAX_VALUE, visitor);
+        }
         from.remember();
         return from.nextOffset();
     }
@@ -74,7 +76,7 @@ public final class StreamReader {
     private void collect() {
         boolean isInBatch;
         do {
-            entries.add(new Entry(from.offset(), from.frame().timestampMillis(), from.keep()));
+            entries.add(from.keep());
             bytes += from.payloadBytes();
             isInBatch = isWhole && from.isWithinFrame();
         } while ((isInBatch || hasRoom()) && from.next() && (isInBatch || fits()));
