@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -39,10 +41,9 @@ class DamagedReplicaTest {
             for (int node = 1; node <= 3; node++) {
                 try (RawClient damaged = three.connect(node)) {
                     int damagedNode = node;
-                    assertThat(flip(node)).as("files with the entry").isPositive();
+                    await().atMost(PATIENCE).until(() -> flip(damagedNode) > 0);
                     assertThat(damaged.ask("FETCH events 1 0")).isEqualTo("OK 1 " + ENTRY);
-                    // The damaged files go while they are looked at.
-                    await().atMost(PATIENCE).ignoreExceptions().until(() -> isWhole(damagedNode));
+                    await().atMost(PATIENCE).until(() -> isWhole(damagedNode));
                     await().atMost(PATIENCE).until(() -> holders(one).size() == 3);
                 }
             }
@@ -66,7 +67,7 @@ class DamagedReplicaTest {
 
             assertThat(one.ask("GET events")).isEqualTo("OK " + ENTRY);
 
-            await().atMost(PATIENCE).ignoreExceptions().until(() -> isWhole(leader));
+            await().atMost(PATIENCE).until(() -> isWhole(leader));
             await().atMost(PATIENCE).until(() -> holders(one).size() == 3);
         }
     }
@@ -99,13 +100,24 @@ class DamagedReplicaTest {
         return false;
     }
 
+    /** Empty if the node has removed the file meanwhile. */
     private static String text(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
+        try {
+            return Files.readString(file, StandardCharsets.ISO_8859_1);
+        } catch (NoSuchFileException removed) {
+            return "";
+        }
     }
 
-    private List<Path> files(int node) throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve("node" + node).resolve("log"))) {
-            return all.filter(Files::isRegularFile).toList();
-        }
+    /** The files of topics. The node runs, so files and directories may go at any time. */
+    private List<Path> files(int node) {
+        return list(dir.resolve("node" + node).resolve("log/streams").toFile())
+                .flatMap(DamagedReplicaTest::list)
+                .map(File::toPath)
+                .toList();
+    }
+
+    private static Stream<File> list(File directory) {
+        return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of);
     }
 }

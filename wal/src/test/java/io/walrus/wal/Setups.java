@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,17 +79,25 @@ final class Setups {
 
     /** What a kill leaves: the files as they are now, without the lock of the one that goes on. */
     static Path killed(Path dir, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(dir)) {
+        Files.createDirectories(to);
+        try (Stream<Path> files = Files.list(dir)) {
             for (Path from : files.toList()) {
-                Path copy = to.resolve(dir.relativize(from).toString());
-                if (Files.isDirectory(from)) {
-                    Files.createDirectories(copy);
-                } else if (!from.getFileName().toString().equals("LOCK")) {
-                    Files.copy(from, copy);
-                }
+                copyIfThere(from, to.resolve(from.getFileName()));
             }
         }
         return to;
+    }
+
+    private static void copyIfThere(Path from, Path to) throws IOException {
+        try {
+            if (Files.isDirectory(from)) {
+                killed(from, to);
+            } else if (!from.endsWith("LOCK")) {
+                Files.copy(from, to);
+            }
+        } catch (NoSuchFileException gone) {
+            // The log renames and removes files in the background.
+        }
     }
 
     /** The newest file of the log's only stream. */
