@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -79,12 +80,56 @@ final class FileHandleCacheTest {
         }
         awaitFewOpen();
         if (setup.backend() != Backend.MAPPED) {
-            // Through a mapping somebody may be writing just then: the mapping keeps the file
-            // known.
+            // A mapping keeps its file open in the system.
             assertThat(disk.closedBehind()).isEmpty();
         }
         wal.close();
         assertThat(disk.openPaths()).isEmpty();
+    }
+
+    /**
+     * Each topic has a full file, a current one and one made ahead, and the disk is too slow to
+     * sync any.
+     */
+    @Test
+    void busyMappedTopicsStayNearTheLimitWhileNoSyncEnds() {
+        var diskGoesOn = new CompletableFuture<Void>();
+        var isSlow = new AtomicBoolean();
+        var slowSyncs =
+                new WalObserver() {
+                    @Override
+                    public void synced(long nanos) {
+                        if (isSlow.get()) {
+                            diskGoesOn.join();
+                        }
+                    }
+                };
+        var setup = new Setup("none", Backend.MAPPED, FsyncPolicy.none());
+        wal =
+                Wal.open(
+                        WalOptions.in(LogOnDisk.DIR)
+                                .fsync(FsyncPolicy.none())
+                                .openFilesMax(FILES_MAX)
+                                .observer(slowSyncs),
+                        disk);
+        appendToAll("first ");
+        isSlow.set(true);
+        try {
+            appendToAll("x".repeat(40_000));
+            assertThat(streamFilesOpen()).isLessThan(2 * FILES_MAX);
+        } finally {
+            diskGoesOn.complete(null);
+        }
+
+        wal.sync();
+        SimulatedDisk next = disk.crash(7);
+        closeCrashed();
+        disk = next;
+        open(setup);
+        for (int n = 0; n < TOPICS; n++) {
+            assertThat(read(n)).containsExactly("first " + n, "x".repeat(40_000) + n);
+        }
+        wal.close();
     }
 
     /** A file that is full gets its mark after its last sync. */

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -141,6 +142,54 @@ final class VisitTest {
         assertThat(log.wal.visitNext(TOPIC, 100, this::see)).isEqualTo(3);
         assertThat(log.wal.visitNext(TOPIC, 100, this::see)).isZero();
         assertThat(seen).isEqualTo(texts(0, 10));
+        log.wal.close();
+    }
+
+    /** A cursor keeps its reader from call to call. */
+    @ParameterizedTest
+    @EachBackend
+    void consumingFollowsAppendsSeeksAndTruncation(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.none(), backend, 64 << 10);
+        var random = new Random(1);
+        log.appendTexts(0, 1);
+        int start = 0;
+        int next = 0;
+        int end = 1;
+        while (end < COUNT) {
+            int count = 1 + random.nextInt(20);
+            seen.clear();
+            switch (random.nextInt(12)) {
+                case 0 -> {
+                    log.appendTexts(end, end + count);
+                    end += count;
+                }
+                case 1 -> {
+                    log.wal.appendBatch(TOPIC, List.of(payload(end), payload(end + 1)));
+                    end += 2;
+                }
+                case 2 -> {
+                    next = start + random.nextInt(end - start + 1);
+                    log.wal.seek(TOPIC, "", next);
+                }
+                case 3 -> {
+                    start = Math.max(start, end - 5 * count);
+                    next = Math.max(next, start);
+                    log.wal.truncateBefore(TOPIC, start);
+                }
+                case 4, 5, 6 -> {
+                    log.wal.visitNext(TOPIC, count, this::see);
+                    assertThat(seen).isEqualTo(texts(next, Math.min(end, next + count)));
+                }
+                default -> {
+                    log.wal
+                            .readNext(TOPIC, true)
+                            .ifPresent(
+                                    one -> see(one.offset(), one.timestampMillis(), one.payload()));
+                    assertThat(seen).isEqualTo(texts(next, Math.min(end, next + 1)));
+                }
+            }
+            next += seen.size();
+        }
         log.wal.close();
     }
 

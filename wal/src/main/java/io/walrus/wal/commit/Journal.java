@@ -219,6 +219,11 @@ public final class Journal {
         return retiredBytes >= (long) scale * largestBytes;
     }
 
+    /** Sets the limits for so many busy stream files. */
+    void scaleFor(int dirtyFiles) {
+        scale = Math.max(1, Math.min(SCALE_MAX, dirtyFiles / STREAM_FILES_PER_SCALE));
+    }
+
     /** Creates the next file, larger than the active one, unless the disk is full. */
     void prepareSpare() throws IOException {
         making.lock();
@@ -316,7 +321,7 @@ public final class Journal {
         checkpointing.lock();
         try {
             List<JournalFile> done = retiredByNow();
-            scale = Math.max(1, Math.min(SCALE_MAX, syncer.dirtyFiles() / STREAM_FILES_PER_SCALE));
+            scaleFor(syncer.dirtyFiles());
             syncer.syncAll();
             for (JournalFile file : done) {
                 free(file);

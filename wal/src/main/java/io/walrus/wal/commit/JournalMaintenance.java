@@ -14,6 +14,11 @@ public final class JournalMaintenance {
     /** More at once would keep the disk from the appends for longer than a slow sync takes. */
     private static final int SYNCED_AT_ONCE_BYTES = 1 << 20;
 
+    /**
+     * The search for large files looks at each dirty one, so with many of them it runs less often.
+     */
+    private static final long BYTES_PER_FILE = 16 << 10;
+
     private final Journal journal;
     private final Syncer syncer;
     private final LogHealth health;
@@ -23,6 +28,7 @@ public final class JournalMaintenance {
     private final AtomicBoolean checkpointAsked = new AtomicBoolean();
     private final AtomicBoolean syncAsked = new AtomicBoolean();
     private long writtenAtSync;
+    private volatile long syncEveryBytes = SYNCED_AT_ONCE_BYTES;
 
     public JournalMaintenance(
             Journal journal, Syncer syncer, LogHealth health, Executor maker, Flusher flusher) {
@@ -41,7 +47,7 @@ public final class JournalMaintenance {
         if (journal.wantsCheckpoint() && checkpointAsked.compareAndSet(false, true)) {
             flusher.soon(this::checkpoint);
         }
-        boolean isMuch = journal.writtenBytes() - writtenAtSync >= SYNCED_AT_ONCE_BYTES;
+        boolean isMuch = journal.writtenBytes() - writtenAtSync >= syncEveryBytes;
         if (isMuch && syncAsked.compareAndSet(false, true)) {
             writtenAtSync = journal.writtenBytes();
             flusher.soon(this::syncLarge);
@@ -51,7 +57,10 @@ public final class JournalMaintenance {
     private void syncLarge() throws IOException {
         try {
             if (!health.isFailed()) {
+                int dirtyFiles = syncer.dirtyFiles();
+                journal.scaleFor(dirtyFiles);
                 syncer.syncLarge(SYNCED_AT_ONCE_BYTES);
+                syncEveryBytes = Math.max(SYNCED_AT_ONCE_BYTES, dirtyFiles * BYTES_PER_FILE);
             }
         } finally {
             syncAsked.set(false);

@@ -18,7 +18,15 @@ final class ParallelSync implements Closeable {
     /** Beside the caller. More gain little, and take the disk from the committer. */
     private static final int THREADS = 3;
 
+    /** With thousands of files the journal would be full before so few threads are done. */
+    private static final int TASKS_PER_THREAD = 300;
+
+    private static final int THREADS_MAX = 31;
+
     private final EngineExecutor threads = new EngineExecutor("forcer", THREADS);
+
+    /** A pool of its own, because a pool starts a thread for each task until it is full. */
+    private final EngineExecutor moreThreads = new EngineExecutor("forcer", THREADS_MAX - THREADS);
 
     /**
      * Runs all tasks and returns when they are done; after a failure no new task is started.
@@ -37,8 +45,9 @@ final class ParallelSync implements Closeable {
                     }
                 };
         List<CompletableFuture<Void>> others = new ArrayList<>();
-        for (int n = 0; n < THREADS; n++) {
-            others.add(CompletableFuture.runAsync(lane, threads));
+        int lanes = Math.max(THREADS, Math.min(THREADS_MAX, works.size() / TASKS_PER_THREAD));
+        for (int n = 0; n < lanes; n++) {
+            others.add(CompletableFuture.runAsync(lane, n < THREADS ? threads : moreThreads));
         }
         lane.run();
         others.forEach(CompletableFuture::join);
@@ -68,5 +77,6 @@ final class ParallelSync implements Closeable {
     @Override
     public void close() {
         threads.close();
+        moreThreads.close();
     }
 }

@@ -146,6 +146,12 @@ public final class BufferedFileIo implements FileIo {
     }
 
     @Override
+    public int bufferEnd() {
+        WriteBuffer current = buffer;
+        return current == null ? 0 : current.base() + current.capacity();
+    }
+
+    @Override
     public boolean hasBuffer() {
         return buffer != null;
     }

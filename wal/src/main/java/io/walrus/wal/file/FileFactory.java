@@ -100,7 +100,7 @@ public final class FileFactory {
      */
     private int filledAtOnce(int sizeBytes) {
         return tails.isFor(sizeBytes) && sizeBytes >= PREPARED_AHEAD_FROM_BYTES
-                ? StreamFile.FILLED_AT_ONCE_BYTES
+                ? StreamFile.SMALL_FILL_BYTES
                 : sizeBytes;
     }
 
@@ -119,6 +119,10 @@ public final class FileFactory {
                     case IO_URING -> tails.over(handle, new ChannelFileIo(handle), sizeBytes);
                 };
         if (made != null) {
+            if (backend == Backend.AUTO || backend == Backend.MAPPED) {
+                // It has only zeros until its header is written, through the mapping.
+                handle.mapped();
+            }
             openFiles.opened(handle);
         }
         return new StreamFile(path, seq, sizeBytes, filledBytes, bytes);

@@ -22,6 +22,7 @@ public final class FileHandle implements Closeable {
     private boolean closed;
     private volatile boolean used;
     private volatile boolean needsSync;
+    private volatile boolean isMapped;
 
     /**
      * @param file open for writing, filled and not synced; or null
@@ -99,6 +100,15 @@ public final class FileHandle implements Closeable {
         takers--;
     }
 
+    /**
+     * A mapping is there before the next frame is written, and all syncs go through it. It keeps
+     * the file open in the system and reports failed write-backs, so this handle may be closed
+     * before a sync.
+     */
+    void mapped() {
+        isMapped = true;
+    }
+
     /** The file was written to, through this handle or through a mapping. */
     void wrote() {
         if (!needsSync) {
@@ -108,8 +118,7 @@ public final class FileHandle implements Closeable {
     }
 
     /**
-     * Syncs the file. If it is not open, a temporary handle is used: the file's mapping preserves
-     * write errors, and a new handle reports them. A deleted file needs no sync.
+     * Syncs the file. If it is not open, a temporary handle is used. A deleted file needs no sync.
      */
     void force() throws IOException {
         force(DiskFile::force);
@@ -135,7 +144,7 @@ public final class FileHandle implements Closeable {
             if (forcing != null) {
                 how.force(forcing);
             } else {
-                forceOnce();
+                forceOnce(how);
             }
         } catch (IOException failed) {
             needsSync = true;
@@ -191,20 +200,21 @@ public final class FileHandle implements Closeable {
     }
 
     /** Not kept open for this: there may be thousands of idle files. */
-    private void forceOnce() throws IOException {
+    private void forceOnce(Forcing how) throws IOException {
         try (DiskFile once = disk.open(path)) {
-            once.force();
+            how.force(once);
         }
     }
 
     /**
-     * Closes the file unless it is in use, unsynced or recently used; returns whether it is closed.
+     * Closes the file unless it is in use, recently used, or needed for a sync; returns whether it
+     * is closed.
      */
     synchronized boolean closeIfIdle() throws IOException {
         if (file == null) {
             return true;
         }
-        if (takers > 0 || needsSync || used) {
+        if (takers > 0 || needsSync && !isMapped || used) {
             used = false;
             return false;
         }

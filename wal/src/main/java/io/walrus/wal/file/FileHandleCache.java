@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the number of open stream files: above the limit, those that were not used for longest are
- * closed and reopened at their next use. A file with unsynced bytes stays open, because only the
- * handle that was open during the write reliably reports a failed write-back; if too many are
- * unsynced, a sync is requested. Any thread; no lock.
+ * Limits the number of open stream files: near the limit, those that were not used for longest are
+ * closed and reopened at their next use. A file with unsynced bytes and no mapping stays open,
+ * because only the handle that was open during the write reliably reports a failed write-back; if
+ * too many are unsynced, a sync is requested. Any thread; no lock.
  */
 public final class FileHandleCache {
 
@@ -19,6 +19,10 @@ public final class FileHandleCache {
     private static final int LOOKS_MAX = 32;
 
     private final int max;
+
+    /** Closing begins below the limit, since a first pass only clears marks of recent use. */
+    private final int closeAbove;
+
     private final WalObserver observer;
     private final Queue<FileHandle> open = new ConcurrentLinkedQueue<>();
     private final AtomicInteger count = new AtomicInteger();
@@ -27,6 +31,7 @@ public final class FileHandleCache {
 
     public FileHandleCache(int max, WalObserver observer) {
         this.max = max;
+        this.closeAbove = max - max / 16;
         this.observer = observer;
     }
 
@@ -40,7 +45,7 @@ public final class FileHandleCache {
     /** A handle was opened; called without its monitor. */
     void opened(FileHandle handle) {
         open.add(handle);
-        if (count.incrementAndGet() > max) {
+        if (count.incrementAndGet() > closeAbove) {
             closeIdle(LOOKS_MAX);
             syncNeeded();
         }
@@ -60,7 +65,7 @@ public final class FileHandleCache {
     }
 
     private void closeIdle(int looks) {
-        for (int look = 0; look < looks && count.get() > max; look++) {
+        for (int look = 0; look < looks && count.get() > closeAbove; look++) {
             FileHandle oldest = open.poll();
             if (oldest == null) {
                 return;

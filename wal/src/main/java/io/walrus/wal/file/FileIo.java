@@ -51,6 +51,11 @@ public interface FileIo extends Closeable {
         return false;
     }
 
+    /** The position behind the write buffer; 0 without one. */
+    default int bufferEnd() {
+        return 0;
+    }
+
     /** There is a write buffer. Any thread. */
     default boolean hasBuffer() {
         return false;

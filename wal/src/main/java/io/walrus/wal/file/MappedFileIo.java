@@ -21,7 +21,6 @@ public final class MappedFileIo implements UnbufferedFileIo {
     private volatile ByteBuffer readable;
 
     private volatile MappedRegion writable;
-    private volatile boolean trimmed;
 
     public MappedFileIo(Disk disk, FileHandle handle) {
         this.disk = disk;
@@ -40,6 +39,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
             synchronized (this) {
                 MappedRegion mapped = file.map(file.size());
                 writable = mapped;
+                handle.mapped();
                 readable = mapped.bytes().asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN);
                 return mapped;
             }
@@ -48,8 +48,10 @@ public final class MappedFileIo implements UnbufferedFileIo {
         }
     }
 
+    /** Maps the file first, which a write buffer would not do; see {@link FileHandle#mapped}. */
     @Override
     public void fill(int from, int to) throws IOException {
+        reserve(from, to - from);
         handle.fill(from, to);
     }
 
@@ -110,7 +112,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
     /** Only a mapping can sync a range. */
     @Override
     public void forceRange(int usedBytes) throws IOException {
-        if (writable == null && !trimmed) {
+        if (writable == null) {
             mapForWriting();
         }
         force(usedBytes);
@@ -124,8 +126,6 @@ public final class MappedFileIo implements UnbufferedFileIo {
             if (mapped != null) {
                 readable = mapped.slice(0, usedBytes).order(ByteOrder.LITTLE_ENDIAN);
             }
-            writable = null;
-            trimmed = true;
         }
     }
 

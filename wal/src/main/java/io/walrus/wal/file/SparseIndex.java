@@ -14,15 +14,19 @@ public final class SparseIndex {
     private volatile Slots slots = new Slots(new long[4], new int[4]);
     private volatile int size;
 
+    /** Of the last slot; with many topics, looking into the array would miss the cache. */
+    private int lastPosition;
+
     private record Slots(long[] offsets, int[] positions) {}
 
     /** Adds a frame if it is far enough from the last one that was added. */
     public void offer(long offset, int position) {
         int at = size;
-        Slots now = slots;
-        if (at > 0 && position - now.positions[at - 1] < STRIDE_BYTES) {
+        if (at > 0 && position - lastPosition < STRIDE_BYTES) {
             return;
         }
+        Slots now = slots;
+        lastPosition = position;
         if (at == now.offsets.length) {
             now =
                     new Slots(
@@ -49,6 +53,7 @@ public final class SparseIndex {
             kept--;
         }
         size = kept;
+        lastPosition = kept == 0 ? 0 : slots.positions[kept - 1];
     }
 
     int size() {

@@ -4,6 +4,7 @@ import io.walrus.wal.format.FileHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Clock;
 
 /**
  * One file of a stream and its state. Changed by the stream's writer under the stream's lock;
@@ -15,7 +16,13 @@ public final class StreamFile {
      * What a file system keeps as one piece of its cache came with one write: the bigger, the
      * cheaper is each later write into it. Small enough that no append waits for it.
      */
-    static final int FILLED_AT_ONCE_BYTES = 128 << 10;
+    private static final int LARGE_FILL_BYTES = 128 << 10;
+
+    /** A sync writes such a piece whole, however little of it has changed. */
+    static final int SMALL_FILL_BYTES = 16 << 10;
+
+    /** A stream is slow if its last fill has lasted so long. */
+    private static final long SLOW_MILLIS = 4;
 
     private final Path path;
     private final int seq;
@@ -37,6 +44,8 @@ public final class StreamFile {
 
     /** The disk has allocated every byte below. */
     private int filledBytes;
+
+    private long filledAtMillis;
 
     private long endOffset;
     private long firstOffsetGuessed;
@@ -78,14 +87,31 @@ public final class StreamFile {
      * in steps, and a power cut may drop zeros that were not synced. Holes are filled first, so
      * that a full disk refuses the append before anything is written.
      */
-    public ByteBuffer reserve(int position, int length) throws IOException {
+    public ByteBuffer reserve(int position, int length, Clock clock) throws IOException {
         if (!isFilledTo(position + length)) {
-            long wanted = Math.max(position + length, filledBytes + (long) FILLED_AT_ONCE_BYTES);
+            long nowMillis = clock.millis();
+            long wanted = Math.max(position + length, fillGoal(nowMillis));
             int to = (int) Math.min(sizeBytes, wanted);
             bytes.fill(filledBytes, to);
             filledBytes = to;
+            filledAtMillis = nowMillis;
         }
         return bytes.reserve(position, length);
+    }
+
+    /**
+     * A slow stream fills only what its write buffer covers, so that its appends wait once, and
+     * briefly.
+     */
+    private long fillGoal(long nowMillis) {
+        if (nowMillis - filledAtMillis < SLOW_MILLIS) {
+            return nextMultipleOf(LARGE_FILL_BYTES);
+        }
+        return bytes.hasBuffer() ? bytes.bufferEnd() : nextMultipleOf(SMALL_FILL_BYTES);
+    }
+
+    private long nextMultipleOf(long step) {
+        return (filledBytes / step + 1) * step;
     }
 
     /** Whether the disk has allocated every byte below a position. */

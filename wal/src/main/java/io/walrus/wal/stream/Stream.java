@@ -279,7 +279,7 @@ public final class Stream implements FileIo.Ends {
             if (!isReserved && !file.isFilledTo(position + frameBytes)) {
                 engine.reserve().requireWhole();
             }
-            return file.reserve(position, frameBytes);
+            return file.reserve(position, frameBytes, engine.clock());
         } catch (IOException refused) {
             if (FullDisk.isToldBy(refused)) {
                 engine.observer().full(name);

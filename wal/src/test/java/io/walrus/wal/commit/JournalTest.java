@@ -65,6 +65,16 @@ final class JournalTest {
         assertThat(used).isSorted().doesNotHaveDuplicates();
     }
 
+    @Test
+    void manyBusyFilesPutTheCheckpointOffButNotForEver() throws IOException {
+        journal.scaleFor(1_000_000);
+        for (int retired = 0; retired < 4; retired++) {
+            assertThat(journal.wantsCheckpoint()).isFalse();
+            journal.rotate(syncer(() -> {}));
+        }
+        assertThat(journal.wantsCheckpoint()).isTrue();
+    }
+
     /** The disk reports space and then refuses it: a quota, or another process. */
     @Test
     void goesOnWithoutASpareThatThereWasNoSpaceFor() throws IOException {
