@@ -10,7 +10,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
@@ -60,9 +59,7 @@ public final class SegmentReader implements TopicEntries.Segments {
                 first(
                         segment,
                         SegmentHolders.of(view, known.get(), self.nodeId()),
-                        () ->
-                                store.read(held, offset, entriesMax, bytesMax)
-                                        .thenApply(Payloads::of),
+                        () -> store.read(held, offset, entriesMax, bytesMax),
                         new Command.Read(segment.topic(), segment.number(), offset, bytesMax),
                         reply -> entriesOf(segment, reply, entriesMax));
         return unlessRemoved(held, SegmentHolders.retryOnDamage(known.get(), entries));

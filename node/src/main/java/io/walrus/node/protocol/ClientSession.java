@@ -1,6 +1,7 @@
 package io.walrus.node.protocol;
 
 import io.vertx.core.Context;
+import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.node.peer.PeerOptions;
@@ -33,6 +34,7 @@ final class ClientSession {
     private final RequestParser parser;
     private final RequestDispatcher dispatcher;
     private final ProtocolOptions options;
+    private final Handler<Void> flushLater = ignored -> afterSettling();
 
     /** All batches whose replies are not written yet, in the order of the requests. */
     private final Deque<RequestBatch> unanswered = new ArrayDeque<>();
@@ -85,7 +87,12 @@ final class ClientSession {
         } else if (parser.pendingBytes() <= read.length()) {
             partialSinceNanos = nowNanos;
         }
-        flush();
+        if (running == 0 && runningGroup == Verb.Group.APPEND) {
+            // Consumers that these entries have woken are in the event loop's queue, and go first.
+            context.runOnContext(flushLater);
+        } else {
+            flush();
+        }
         applyPressure();
     }
 
@@ -149,10 +156,10 @@ final class ClientSession {
 
     /** One socket write for every reply that is ready in order. */
     private void flush() {
-        if (unanswered.isEmpty() || closing) {
+        if (unanswered.isEmpty() || closing || !unanswered.element().hasReady()) {
             return;
         }
-        Buffer out = Buffer.buffer(256);
+        Buffer out = Buffer.buffer(hasShortReplies ? 32 : 256);
         boolean last = false;
         RequestBatch batch;
         while (!last && (batch = unanswered.peek()) != null) {
@@ -164,9 +171,7 @@ final class ClientSession {
             inFlightRequests -= batch.size();
             inFlightBytes -= batch.bytes;
         }
-        if (out.length() > 0) {
-            socket.write(out);
-        }
+        socket.write(out);
         if (last) {
             closeAfterReply();
         }

@@ -46,6 +46,9 @@ final class RequestBatch {
 
     /** Divides requests into batches, in their order. */
     static List<RequestBatch> split(List<Request> requests) {
+        if (requests.size() == 1) {
+            return List.of(new RequestBatch(groupOf(requests.get(0)), requests));
+        }
         var batches = new ArrayList<RequestBatch>();
         int from = 0;
         while (from < requests.size()) {
@@ -118,6 +121,11 @@ final class RequestBatch {
         return settled == replies.length;
     }
 
+    /** Whether the next reply can be written. */
+    boolean hasReady() {
+        return written < replies.length && replies[written] != null;
+    }
+
     boolean isWritten() {
         return written == replies.length;
     }
@@ -131,7 +139,7 @@ final class RequestBatch {
      * connection.
      */
     boolean writeReady(Buffer out) {
-        while (written < replies.length && replies[written] != null) {
+        while (hasReady()) {
             ReplyWriter.append(out, replies[written]);
             replies[written] = null;
             Request request = requests.get(written++);

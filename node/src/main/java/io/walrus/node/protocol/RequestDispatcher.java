@@ -80,13 +80,26 @@ final class RequestDispatcher {
     void start(RequestBatch batch, Settle settle, Runnable afterwards) {
         starting = Thread.currentThread();
         try {
-            startNow(batch, settle, afterwards);
+            if (isAllowed(batch)) {
+                begin(batch.group, batch.requests, settle, afterwards);
+            } else {
+                startAllowed(batch, settle, afterwards);
+            }
         } finally {
             starting = null;
         }
     }
 
-    private void startNow(RequestBatch batch, Settle settle, Runnable afterwards) {
+    private boolean isAllowed(RequestBatch batch) {
+        for (int i = 0; i < batch.size(); i++) {
+            if (refusal(batch.requests.get(i)).isPresent()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void startAllowed(RequestBatch batch, Settle settle, Runnable afterwards) {
         var allowed = new ArrayList<Request>(batch.size());
         var indexes = new ArrayList<Integer>();
         for (int i = 0; i < batch.size(); i++) {
@@ -98,11 +111,11 @@ final class RequestDispatcher {
                 indexes.add(i);
             }
         }
-        Settle settleAllowed =
-                allowed.size() == batch.size()
-                        ? settle
-                        : (at, reply) -> settle.settle(indexes.get(at), reply);
-        begin(batch.group, allowed, settleAllowed, afterwards);
+        begin(
+                batch.group,
+                allowed,
+                (at, reply) -> settle.settle(indexes.get(at), reply),
+                afterwards);
     }
 
     private Optional<Reply> refusal(Request request) {

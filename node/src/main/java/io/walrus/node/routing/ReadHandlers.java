@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
@@ -7,7 +8,6 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
@@ -15,7 +15,6 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import io.walrus.wal.Entry;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -50,13 +49,14 @@ final class ReadHandlers {
                 fetch.segment(),
                 Reply.empty(),
                 segment ->
-                        store.read(segment, fetch.offset(), 1, 1).thenApply(ReadHandlers::fetched));
+                        store.read(segment, fetch.offset(), 1, 1)
+                                .thenApply(entries -> fetched(fetch, entries)));
     }
 
-    private static Reply fetched(List<Entry> entries) {
+    private static Reply fetched(Command.Fetch fetch, List<Buffer> entries) {
         return entries.isEmpty()
                 ? Reply.empty()
-                : new Reply.Fetched(entries.get(0).offset() + 1, Payloads.of(entries.get(0)));
+                : new Reply.Fetched(fetch.offset() + 1, entries.get(0));
     }
 
     /** Reads one segment for another node; for a client it continues in the next segment. */
@@ -87,9 +87,7 @@ final class ReadHandlers {
                 .thenApply(
                         entries ->
                                 new Reply.Batch(
-                                        read.segment(),
-                                        read.offset() + entries.size(),
-                                        Payloads.of(entries)));
+                                        read.segment(), read.offset() + entries.size(), entries));
     }
 
     void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
@@ -99,17 +97,14 @@ final class ReadHandlers {
                 read.segment(),
                 Reply.empty(),
                 segment ->
-                        store.read(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
+                        store.readTimed(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
                                 .thenApply(entries -> timed(read, entries)));
     }
 
-    private static Reply timed(Command.ReadTimed read, List<Entry> entries) {
+    private static Reply timed(Command.ReadTimed read, List<Buffer> entries) {
         return entries.isEmpty()
                 ? Reply.empty()
-                : new Reply.Batch(
-                        read.segment(),
-                        read.offset() + entries.size(),
-                        entries.stream().map(Payloads::withTime).toList());
+                : new Reply.Batch(read.segment(), read.offset() + entries.size(), entries);
     }
 
     private void readOn(TopicMetadata topic, Command.Read read, RoutedRequest request) {

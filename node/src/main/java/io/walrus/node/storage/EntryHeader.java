@@ -52,16 +52,14 @@ final class EntryHeader {
                 .put(head, same, same.position(), same.remaining());
     }
 
-    /** The entry as it was appended. */
-    static Entry open(Entry stored) {
-        ByteBuffer bytes = stored.payload().duplicate();
-        bytes.position(kind(stored) == PLAIN ? KIND_BYTES : BYTES_MAX);
-        return new Entry(stored.offset(), stored.timestampMillis(), bytes.slice());
+    /** The length of the header at the buffer's position. */
+    static int length(long offset, ByteBuffer stored) {
+        return kind(offset, stored) == PLAIN ? KIND_BYTES : BYTES_MAX;
     }
 
     static ProducerSequence markOf(Entry stored) {
         ByteBuffer bytes = stored.payload();
-        return kind(stored) == PLAIN
+        return kind(stored.offset(), bytes) == PLAIN
                 ? ProducerSequence.NONE
                 : new ProducerSequence(
                         bytes.getLong(KIND_BYTES), bytes.getLong(KIND_BYTES + Long.BYTES));
@@ -73,17 +71,16 @@ final class EntryHeader {
         return kind == PLAIN || kind == NUMBERED && bytes.remaining() >= BYTES_MAX;
     }
 
-    private static byte kind(Entry stored) {
-        ByteBuffer bytes = stored.payload();
+    private static byte kind(long offset, ByteBuffer bytes) {
         if (isOn(bytes)) {
             return kindIn(bytes);
         }
         throw new IllegalStateException(
                 "expected an entry of kind 0 or 1 at offset %d, found kind %d in %d bytes; a newer version wrote it"
-                        .formatted(stored.offset(), kindIn(bytes), bytes.remaining()));
+                        .formatted(offset, kindIn(bytes), bytes.remaining()));
     }
 
     private static byte kindIn(ByteBuffer bytes) {
-        return bytes.hasRemaining() ? bytes.get(0) : -1;
+        return bytes.hasRemaining() ? bytes.get(bytes.position()) : -1;
     }
 }

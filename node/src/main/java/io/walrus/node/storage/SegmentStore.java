@@ -2,18 +2,17 @@ package io.walrus.node.storage;
 
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -397,8 +396,22 @@ public final class SegmentStore {
      * @return empty at the end of the segment; fails with the engine's exception where an entry is
      *     damaged
      */
-    public CompletionStage<List<Entry>> read(
+    public CompletionStage<List<Buffer>> read(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
+        return read(segment, offset, entriesMax, bytesMax, false);
+    }
+
+    /**
+     * As {@link #read}, each entry behind the time of its append: i64, big-endian, milliseconds
+     * since 1970.
+     */
+    public CompletionStage<List<Buffer>> readTimed(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax) {
+        return read(segment, offset, entriesMax, bytesMax, true);
+    }
+
+    private CompletionStage<List<Buffer>> read(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax, boolean isTimed) {
         SegmentWriter writer = writers.get(segment);
         boolean isAtOnce =
                 options.readsMemory()
@@ -406,14 +419,14 @@ public final class SegmentStore {
                         && writer.isReadAtOnce(
                                 offset, Math.min(writer.ackedCount() - offset, entriesMax));
         return CompletableFuture.supplyAsync(
-                        () -> readNow(segment, offset, entriesMax, bytesMax),
+                        () -> readNow(segment, offset, entriesMax, bytesMax, isTimed),
                         isAtOnce ? Runnable::run : workers)
                 .whenComplete((entries, failure) -> tellIfDamaged(segment, failure));
     }
 
     /** When an acked entry was appended, in milliseconds since 1970; fails if there is none. */
     public CompletionStage<Long> timeOf(StoredSegment segment, long offset) {
-        return read(segment, offset, 1, 1).thenApply(entries -> entries.get(0).timestampMillis());
+        return readTimed(segment, offset, 1, 1).thenApply(entries -> entries.get(0).getLong(0));
     }
 
     /**
@@ -434,28 +447,15 @@ public final class SegmentStore {
                 });
     }
 
-    private List<Entry> readNow(StoredSegment segment, long offset, int entriesMax, int bytesMax) {
+    private List<Buffer> readNow(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax, boolean isTimed) {
         long readable = Math.min(readableCount(segment) - offset, entriesMax);
-        return readable <= 0
-                ? List.of()
-                : readNow(streamOf(segment), offset, (int) readable, bytesMax);
-    }
-
-    /** The envelopes do not count. */
-    private List<Entry> readNow(String stream, long offset, int entriesMax, int bytesMax) {
-        long withEnvelopes = bytesMax + (long) EntryHeader.BYTES_MAX * entriesMax;
-        var entries = new ArrayList<Entry>();
-        long bytes = 0;
-        for (Entry stored :
-                wal.readAt(stream, offset, (int) Math.min(withEnvelopes, Integer.MAX_VALUE))) {
-            Entry entry = EntryHeader.open(stored);
-            bytes += entry.payload().remaining();
-            if (entries.size() == entriesMax || bytes > bytesMax && !entries.isEmpty()) {
-                break;
-            }
-            entries.add(entry);
+        if (readable <= 0) {
+            return List.of();
         }
-        return entries;
+        var collector = new PayloadCollector((int) readable, bytesMax, isTimed);
+        wal.visit(streamOf(segment), offset, collector);
+        return collector.payloads();
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.walrus.node.storage;
 
-import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -31,7 +30,7 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment) {
         ByteBuffer bytes = stored.slice();
         if (segment.isPresent()) {
             return EntryHeader.isOn(bytes)
-                    ? EntryHeader.open(new Entry(0, 0, bytes)).payload()
+                    ? bytes.duplicate().position(EntryHeader.length(0, bytes)).slice()
                     : stored;
         }
         return CursorLog.isPlace(bytes)

@@ -197,7 +197,7 @@ class NumberedAppendTest {
                 .toCompletableFuture()
                 .join()
                 .stream()
-                .map(entry -> UTF_8.decode(entry.payload().duplicate()).toString())
+                .map(entry -> entry.toString(UTF_8))
                 .toList();
     }
 }
