@@ -81,6 +81,10 @@
     </dependency>
     <!-- The command line's libraries: in the runnable jar, not in an application with a node inside. -->
     <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <optional>true</optional>

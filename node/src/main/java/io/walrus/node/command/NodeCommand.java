@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -116,16 +117,14 @@ class NodeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try {
-            NodeOptions options = options();
             if (printConfig) {
-                out.println(options.toJson());
+                out.println(options().toJson());
                 return 0;
             }
             if (logFile != null) {
                 NodeLogging.toFile(logFile);
             }
-            ExposedPort.warning(options).ifPresent(line -> err.println("walrus node: " + line));
-            return run(options);
+            return run();
         } catch (IllegalArgumentException | IOException badOption) {
             err.println("walrus node: " + badOption.getMessage());
             return 2;
@@ -180,11 +179,29 @@ class NodeCommand implements Callable<Integer> {
         return time.get();
     }
 
-    private int run(NodeOptions options) {
+    private int run() throws IOException {
         Duration warmUpMax = time("--warm-up", warmUp, "WALRUS_WARM_UP", WARM_UP);
         Duration pollMax = time("--busy-poll", busyPoll, "WALRUS_BUSY_POLL", BUSY_POLL);
         long startedNanos = System.nanoTime();
-        Vertx vertx = ProcessVertx.create(pollMax);
+        // Both load many classes, so they run side by side.
+        var creating = CompletableFuture.supplyAsync(() -> ProcessVertx.create(pollMax));
+        NodeOptions options;
+        try {
+            options = options();
+        } catch (IOException | RuntimeException badOption) {
+            creating.join().close().await();
+            throw badOption;
+        }
+        ExposedPort.warning(options).ifPresent(line -> err.println("walrus node: " + line));
+        return serve(creating.join(), options, warmUpMax, pollMax, startedNanos);
+    }
+
+    private int serve(
+            Vertx vertx,
+            NodeOptions options,
+            Duration warmUpMax,
+            Duration pollMax,
+            long startedNanos) {
         WalrusNode node = WalrusNode.create(vertx, options);
         var stopped = new CountDownLatch(1);
         try {

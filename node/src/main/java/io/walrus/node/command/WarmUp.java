@@ -10,12 +10,12 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
+import org.apache.commons.io.FileUtils;
 
 /**
  * Has the JVM compile the code of requests soon after a start; a node with little traffic would
@@ -43,6 +43,9 @@ final class WarmUp {
     private static final int QUIET_COMPILER_PERCENT = 10;
     private static final long STOP_SECONDS_MAX = 3;
 
+    /** Clients that have waited for the node get the processors first. */
+    private static final long DELAY_SECONDS = 1;
+
     private final NodeOptions real;
     private final Path dir;
     private final Duration timeMax;
@@ -50,7 +53,7 @@ final class WarmUp {
     private final Supplier<Vertx> newVertx;
     private final Thread thread = new Thread(this::runQuietly, "walrus-warm-up");
     private final long startedNanos = System.nanoTime();
-    private volatile boolean isStopped;
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
     /**
      * @param real the options of a node that has started, and so has locked its directory
@@ -71,12 +74,13 @@ final class WarmUp {
 
     /** Waits a moment for the scratch node to go. */
     void stop() throws InterruptedException {
-        isStopped = true;
+        stopped.countDown();
         TimeUnit.SECONDS.timedJoin(thread, STOP_SECONDS_MAX);
     }
 
     private void runQuietly() {
         try {
+            stopped.await(DELAY_SECONDS, TimeUnit.SECONDS);
             run();
         } catch (Exception failed) {
             LOG.log(System.Logger.Level.INFO, "the warm-up ended early: {0}", failed.toString());
@@ -92,7 +96,7 @@ final class WarmUp {
         // The JVM discards compiled code when a node stops for the first time, so one stops early.
         int rounds = onScratchNode(FIRST_ROUNDS);
         rounds += isWanted() ? onScratchNode(Integer.MAX_VALUE) : 0;
-        if (!isStopped && realEntries.getAsLong() == 0) {
+        if (!isStopped() && realEntries.getAsLong() == 0) {
             // An idle node would keep the grown heap.
             System.gc();
         }
@@ -118,9 +122,13 @@ final class WarmUp {
     }
 
     private boolean isWanted() {
-        return !isStopped
+        return !isStopped()
                 && Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(timeMax) < 0
                 && realEntries.getAsLong() < BUSY_ENTRIES;
+    }
+
+    private boolean isStopped() {
+        return stopped.getCount() == 0;
     }
 
     private boolean hasRoom() throws IOException {
@@ -167,12 +175,6 @@ final class WarmUp {
     }
 
     private void deleteDirectory() throws IOException {
-        if (Files.exists(dir)) {
-            try (Stream<Path> all = Files.walk(dir)) {
-                for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(path);
-                }
-            }
-        }
+        FileUtils.deleteDirectory(dir.toFile());
     }
 }

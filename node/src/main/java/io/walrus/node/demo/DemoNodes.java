@@ -1,13 +1,11 @@
 package io.walrus.node.demo;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import org.apache.commons.io.FileUtils;
 
 /** Three nodes as child processes, one cluster; node 1 founds it and the others join. */
 final class DemoNodes implements AutoCloseable {
@@ -54,13 +52,8 @@ final class DemoNodes implements AutoCloseable {
 
     /** Removes a directory with everything in it; returns the bytes of its files. */
     static long delete(Path directory) throws IOException {
-        long bytes = 0;
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                bytes += Files.isRegularFile(path) ? Files.size(path) : 0;
-                Files.delete(path);
-            }
-        }
+        long bytes = FileUtils.sizeOfDirectory(directory.toFile());
+        FileUtils.deleteDirectory(directory.toFile());
         return bytes;
     }
 

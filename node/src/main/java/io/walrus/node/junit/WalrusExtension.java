@@ -9,10 +9,9 @@ import io.walrus.node.WalrusNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
+import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -178,15 +177,8 @@ public final class WalrusExtension
     }
 
     private static void remove(Path dir) throws IOException {
-        // JUnit ends a class whose start has failed once more.
-        if (!Files.exists(dir)) {
-            return;
-        }
-        try (Stream<Path> all = Files.walk(dir)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
+        // JUnit ends a class whose start has failed once more; a missing directory is no error.
+        FileUtils.deleteDirectory(dir.toFile());
     }
 
     private static <T> T await(Future<T> future, long seconds) {
