@@ -24,6 +24,7 @@ import java.util.TimerTask;
 public final class ServersBench {
     private static final double RUN_SECONDS_MAX = 30;
 
+    private static final int WARM_UP_RUNS = 8;
     private static final String FILLED = "filled";
 
     private final ServersOptions options;
@@ -123,9 +124,10 @@ public final class ServersBench {
                 if (!servers.containsKey(name)) {
                     continue;
                 }
-                Span span = round == 0 ? warmUp(name) : new Span(options.seconds() / 10, options.seconds());
                 memory.giveToNextRun();
-                double[] values = run(row, servers.get(name), span, name);
+                double[] values = round == 0
+                        ? warmUp(row, servers.get(name), name)
+                        : run(row, servers.get(name), new Span(options.seconds() / 10, options.seconds()), name);
                 memory.stop();
                 if (Double.isNaN(values[0])) {
                     found.get(name).add(values);
@@ -141,9 +143,14 @@ public final class ServersBench {
         return found;
     }
 
-    /** Only the node compiles its code while it works. */
-    private Span warmUp(String name) {
-        return new Span(0, options.warmupSeconds() / (name.equals(ServerTable.OURS) ? 1 : 4));
+    /** Only the node compiles its code while it works, and again when it first meets the end of a topic or a connection. */
+    private double[] warmUp(ServerRow row, LogServer server, String name) throws Exception {
+        Span span = new Span(0, options.warmupSeconds() / WARM_UP_RUNS);
+        double[] values = run(row, server, span, name);
+        for (int i = 1; i < WARM_UP_RUNS && name.equals(ServerTable.OURS) && !Double.isNaN(values[0]); i++) {
+            values = run(row, server, span, name);
+        }
+        return values;
     }
 
     /** A run that fails finds nothing. */

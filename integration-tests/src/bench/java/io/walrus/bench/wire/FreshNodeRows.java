@@ -21,6 +21,7 @@ final class FreshNodeRows {
             driver.ask("REGISTER before");
             NodeRows.latencies(setting, driver, Driver.frame("PUT", "before"));
         }));
+        who.put("three seconds after ready", setting -> median(setting, fsync, driver -> TimeUnit.SECONDS.sleep(3)));
         who.put("just ready", setting -> median(setting, fsync, driver -> {}));
         return new WireRow("fresh-" + fsync, "the first 1,000 PUTs of 1 KiB to a topic, one in flight, --fsync " + fsync + ": median time", "µs", who, List.of(2.0), true);
     }
