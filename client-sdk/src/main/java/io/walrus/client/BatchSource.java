@@ -12,13 +12,13 @@ import java.util.function.Supplier;
  */
 final class BatchSource {
 
-    private final WalrusClient client;
+    private final VerbClient client;
     private final String topic;
     private final int bytesMax;
     private boolean serverReadsBatches = true;
     private boolean serverWaits = true;
 
-    BatchSource(WalrusClient client, String topic, int bytesMax) {
+    BatchSource(VerbClient client, String topic, int bytesMax) {
         this.client = client;
         this.topic = topic;
         this.bytesMax = bytesMax;
@@ -81,13 +81,16 @@ final class BatchSource {
         return serverWaits;
     }
 
-    /** Completes when there may be more at that place, or the time is up. */
-    Future<Boolean> waitAt(Place place, int timeoutMillis) {
+    /** As {@link #readFrom}, once there may be more at that place or the time is up. */
+    Future<EntryBatch> waitAndReadFrom(Place place, int timeoutMillis) {
         return orElse(
-                client.waitFor(topic, place, timeoutMillis),
+                serverReadsBatches
+                        ? client.waitAndRead(topic, place, bytesMax, timeoutMillis)
+                        : client.waitFor(topic, place, timeoutMillis)
+                                .compose(ready -> fetchFrom(place)),
                 () -> {
                     serverWaits = false;
-                    return Future.succeededFuture(false);
+                    return readFrom(place);
                 });
     }
 

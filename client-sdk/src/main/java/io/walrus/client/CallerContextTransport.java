@@ -41,6 +41,11 @@ final class CallerContextTransport implements CommandTransport {
     }
 
     @Override
+    public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
+        return here(transport.sendApart(wait, read));
+    }
+
+    @Override
     public Future<Void> close() {
         verticleEnd.cancel();
         return here(transport.close());

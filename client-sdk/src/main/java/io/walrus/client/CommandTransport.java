@@ -36,6 +36,19 @@ public interface CommandTransport {
     }
 
     /**
+     * Sends a WAIT apart and the READ of the same place; completes with the READ's reply, or with
+     * the WAIT's error.
+     */
+    default Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
+        return sendApart(wait)
+                .compose(
+                        waited ->
+                                waited instanceof Reply.Err
+                                        ? Future.succeededFuture(waited)
+                                        : send(read));
+    }
+
+    /**
      * Closes the transport: accepts nothing more, lets what it accepted finish, frees what it
      * holds.
      */

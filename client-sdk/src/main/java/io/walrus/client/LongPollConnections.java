@@ -8,10 +8,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Connections for requests that wait at the server, one request on each at a time. Any thread; the
+ * Connections for requests that wait at the server, one caller on each at a time. Any thread; the
  * lock guards the two lists.
  */
 final class LongPollConnections {
@@ -32,6 +33,11 @@ final class LongPollConnections {
     }
 
     Future<Reply> send(Command command) {
+        return exchange(connection -> connection.send(command));
+    }
+
+    /** Lends a connection until the future completes; nothing may be in flight on it then. */
+    Future<Reply> exchange(Function<TcpTransport, Future<Reply>> requests) {
         TcpTransport connection;
         synchronized (this) {
             if (closed) {
@@ -44,7 +50,7 @@ final class LongPollConnections {
             connection = idle.isEmpty() ? connect.get() : idle.poll();
             all.add(connection);
         }
-        return connection.send(command).onComplete(answered -> giveBack(connection));
+        return requests.apply(connection).onComplete(answered -> giveBack(connection));
     }
 
     private synchronized void giveBack(TcpTransport connection) {

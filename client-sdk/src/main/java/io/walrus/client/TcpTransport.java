@@ -149,6 +149,30 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         return longPolls.send(command);
     }
 
+    @Override
+    public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
+        return longPolls.exchange(connection -> connection.sendTogether(wait, read));
+    }
+
+    /**
+     * One round trip: the server starts the READ when the WAIT is over. An older server answers it
+     * at once, which costs the reader another round.
+     */
+    private Future<Reply> sendTogether(Command.Wait wait, Command.Read read) {
+        Future<Reply> waited = send(wait);
+        Future<Reply> found = send(read);
+        // The options may allow only one request at a time.
+        boolean isRefused = found.failed();
+        return Future.join(waited, found)
+                .transform(
+                        both -> {
+                            if (waited.failed() || waited.result() instanceof Reply.Err) {
+                                return waited;
+                            }
+                            return isRefused ? send(read) : found;
+                        });
+    }
+
     /** Ends at once: what has no reply fails. */
     Future<Void> closeNow() {
         closed.set(true);

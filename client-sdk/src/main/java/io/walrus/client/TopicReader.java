@@ -51,6 +51,12 @@ public final class TopicReader implements ReadStream<Entry> {
     private long commitTimer = -1;
     private long lookTimer = -1;
     private boolean reading;
+
+    /**
+     * It has come to the end of the topic; until a failure, each read waits at the server first.
+     */
+    private boolean isFollowing;
+
     private boolean exhausted;
     private boolean finished;
     private Throwable lastFailure;
@@ -58,7 +64,7 @@ public final class TopicReader implements ReadStream<Entry> {
     private int retries;
     private int unknownSegmentRetries;
 
-    TopicReader(Vertx vertx, WalrusClient client, String topic, TopicReaderOptions options) {
+    TopicReader(Vertx vertx, VerbClient client, String topic, TopicReaderOptions options) {
         this.vertx = vertx;
         this.buffer = new StreamBuffer<>(vertx.getOrCreateContext());
         this.options = options;
@@ -173,9 +179,11 @@ public final class TopicReader implements ReadStream<Entry> {
             Future<Place> start = cursor == null ? source.start(options) : cursor.load();
             start.onComplete(this::begin, this::onFailure);
         } else {
-            source.readFrom(next)
-                    .compose(this::tellMissed)
-                    .onComplete(this::onRead, this::onFailure);
+            Future<EntryBatch> batch =
+                    isFollowing && source.canWait()
+                            ? source.waitAndReadFrom(next, WAIT_MILLIS)
+                            : source.readFrom(next);
+            batch.compose(this::tellMissed).onComplete(this::onRead, this::onFailure);
         }
     }
 
@@ -252,25 +260,16 @@ public final class TopicReader implements ReadStream<Entry> {
 
     /** By WAIT, and where the server has none, by looking again after a pause. */
     private void waitForMore() {
-        if (!source.canWait()) {
+        isFollowing = true;
+        if (source.canWait()) {
+            advance();
+        } else {
             readLater(quietRounds++);
-            return;
         }
-        reading = true;
-        source.waitAt(next, WAIT_MILLIS)
-                .onComplete(
-                        ready -> {
-                            reading = false;
-                            if (source.canWait()) {
-                                advance();
-                            } else {
-                                readLater(quietRounds++);
-                            }
-                        },
-                        this::onFailure);
     }
 
     private void onFailure(Throwable failure) {
+        isFollowing = false;
         reading = false;
         if (finished) {
             return;

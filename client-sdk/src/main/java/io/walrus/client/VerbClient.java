@@ -143,14 +143,24 @@ final class VerbClient implements WalrusClient {
     public Future<EntryBatch> read(String topic, Place from, int bytesMax) {
         return call(
                 new Command.Read(topic, from.segment(), from.offset(), bytesMax),
-                reply -> {
-                    if (reply instanceof Reply.Batch batch) {
-                        return batch(batch);
-                    }
-                    return reply instanceof Reply.Empty
-                            ? new EntryBatch(List.of(), from)
-                            : unexpected(reply);
-                });
+                reply -> batchFrom(from, reply));
+    }
+
+    /**
+     * As {@link #waitFor} and then {@link #read(String, Place, int)}, in one round trip if
+     * possible.
+     */
+    Future<EntryBatch> waitAndRead(String topic, Place from, int bytesMax, int timeoutMillis) {
+        var wait = new Command.Wait(topic, from.segment(), from.offset(), timeoutMillis);
+        var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        return read(transport.sendApart(wait, read), read, reply -> batchFrom(from, reply));
+    }
+
+    private static EntryBatch batchFrom(Place from, Reply reply) {
+        if (reply instanceof Reply.Batch batch) {
+            return batch(batch);
+        }
+        return reply instanceof Reply.Empty ? new EntryBatch(List.of(), from) : unexpected(reply);
     }
 
     @Override

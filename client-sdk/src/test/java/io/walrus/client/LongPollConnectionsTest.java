@@ -4,12 +4,18 @@ import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import io.walrus.scripted.ScriptedServer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -23,6 +29,77 @@ class LongPollConnectionsTest {
     @AfterEach
     void closeVertx() {
         await(vertx.close());
+    }
+
+    @Test
+    void readerAtTheEndSendsItsReadBeforeTheWaitIsAnswered() {
+        List<Verb> verbs = new CopyOnWriteArrayList<>();
+        ScriptedServer server =
+                ScriptedServer.start(
+                        vertx,
+                        (conversation, request) -> {
+                            verbs.add(((Command) request).verb());
+                            if (verbs.size() == 1) {
+                                conversation.reply(Reply.empty());
+                            } else if (verbs.size() == 3) {
+                                // Later than an ordinary request may take.
+                                vertx.setTimer(
+                                        3_000,
+                                        due -> {
+                                            conversation.reply(Reply.ok());
+                                            conversation.reply(
+                                                    new Reply.Batch(
+                                                            1, 1, List.of(Buffer.buffer("new"))));
+                                        });
+                            }
+                        });
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        new WalrusClientOptions()
+                                .setAddresses(server.address())
+                                .setRequestTimeoutMillis(2_500));
+        Promise<Entry> first = Promise.promise();
+
+        client.reader("t", new TopicReaderOptions())
+                .exceptionHandler(first::tryFail)
+                .handler(first::complete);
+
+        assertThat(await(first.future()).payload()).hasToString("new");
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> verbs.size() == 5);
+        assertThat(verbs).containsExactly(Verb.READ, Verb.WAIT, Verb.READ, Verb.WAIT, Verb.READ);
+        await(client.close());
+    }
+
+    @Test
+    void readerFollowsWithRoomForOneRequestOnly() {
+        var hasWaited = new AtomicBoolean();
+        ScriptedServer server =
+                ScriptedServer.start(
+                        vertx,
+                        (conversation, request) -> {
+                            if (request instanceof Command.Read) {
+                                conversation.reply(
+                                        hasWaited.get()
+                                                ? new Reply.Batch(
+                                                        1, 1, List.of(Buffer.buffer("new")))
+                                                : Reply.empty());
+                            } else if (!hasWaited.getAndSet(true)) {
+                                conversation.reply(Reply.ok());
+                            }
+                        });
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        new WalrusClientOptions().setAddresses(server.address()).setPendingMax(1));
+        Promise<Entry> first = Promise.promise();
+
+        client.reader("t", new TopicReaderOptions().setRetriesMax(0))
+                .exceptionHandler(first::tryFail)
+                .handler(first::complete);
+
+        assertThat(await(first.future()).payload()).hasToString("new");
+        await(client.close());
     }
 
     @Test
