@@ -8,7 +8,8 @@ import io.walrus.bench.engine.TopicConsumer;
 
 /** Fills the topics, consumes them again and again with a thread each, then reopens and checks that every cursor stands where it should. */
 final class ConsumeRun {
-    private static final int PASSES_MAX = 8;
+    /** Enough for seconds of work, and for the JVM to optimize a call that takes a hundred entries. */
+    private static final long ENTRIES_MAX = 60_000_000;
 
     private final Task task;
     private final Filler filler;
@@ -36,7 +37,7 @@ final class ConsumeRun {
                 meter.start("consume-" + topic, () -> consume(engine, topic, consumer));
             }
             // The limit paces the warm-up, or ten consumers would leave the compiler no processor.
-            meter.measure(task, ledger.total() * PASSES_MAX).into(findings);
+            meter.measure(task, ENTRIES_MAX).into(findings);
         }
         try (LogEngine engine = Engines.open(task.engine(), task.setup())) {
             for (int topic = 0; topic < task.topics(); topic++) {

@@ -134,7 +134,7 @@ public final class BufferedFileIo implements FileIo {
     public void flushBuffer() throws IOException {
         WriteBuffer current = buffer;
         if (current != null && current.isBehind()) {
-            // It is open, because it needs a sync.
+
             DiskFile to = handle.acquire();
             try {
                 to.write(current.unwrittenFrom(), current.unwritten());
