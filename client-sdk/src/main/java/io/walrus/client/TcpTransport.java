@@ -161,16 +161,12 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private Future<Reply> sendTogether(Command.Wait wait, Command.Read read) {
         Future<Reply> waited = send(wait);
         Future<Reply> found = send(read);
-        // The options may allow only one request at a time.
-        boolean isRefused = found.failed();
         return Future.join(waited, found)
                 .transform(
-                        both -> {
-                            if (waited.failed() || waited.result() instanceof Reply.Err) {
-                                return waited;
-                            }
-                            return isRefused ? send(read) : found;
-                        });
+                        both ->
+                                waited.failed() || waited.result() instanceof Reply.Err
+                                        ? waited
+                                        : found);
     }
 
     /** Ends at once: what has no reply fails. */

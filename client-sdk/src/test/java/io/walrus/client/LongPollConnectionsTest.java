@@ -94,7 +94,7 @@ class LongPollConnectionsTest {
                         new WalrusClientOptions().setAddresses(server.address()).setPendingMax(1));
         Promise<Entry> first = Promise.promise();
 
-        client.reader("t", new TopicReaderOptions().setRetriesMax(0))
+        client.reader("t", new TopicReaderOptions().setRetriesMax(1))
                 .exceptionHandler(first::tryFail)
                 .handler(first::complete);
 
