@@ -26,9 +26,9 @@ import java.util.function.Consumer;
  *     refused as BUSY. Default 262,144
  * @param inFlightBytesMax bytes of their frames together, headers included; one alone may be
  *     larger. Default 256 MiB
- * @param openFilesMax stream files that are kept open; beyond it those that were not used for
- *     longest are closed, and opened again at their next use. A file with bytes that no sync has
- *     covered stays open, and a sync is asked for. Default 4,096
+ * @param openFilesMax stream files that are kept open; near it those that were not used for longest
+ *     are closed, and opened again at their next use. A file with bytes that no sync has covered
+ *     stays open unless it is mapped, and a sync is asked for. Default 4,096
  * @param spin the longest that a thread under {@code each()} stays awake while its append is
  *     synced, giving way to every other; it does so only where few threads append and a sync takes
  *     no more than half of it, because waking them would take as long as the sync. Where many

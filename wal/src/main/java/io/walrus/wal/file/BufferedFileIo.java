@@ -134,7 +134,6 @@ public final class BufferedFileIo implements FileIo {
     public void flushBuffer() throws IOException {
         WriteBuffer current = buffer;
         if (current != null && current.isBehind()) {
-
             DiskFile to = handle.acquire();
             try {
                 to.write(current.unwrittenFrom(), current.unwritten());

@@ -98,7 +98,6 @@ public final class FrameReader {
      */
     public boolean visitFollowing(long endOffset, EntryVisitor visitor) {
         ByteBuffer bytes = window.bytes;
-
         ByteBuffer view = window.view;
         ByteBuffer payload = look(0, 0);
         int limit = Math.min(end, window.end()) - window.base;

@@ -16,7 +16,6 @@ import java.io.IOException;
 final class EntryReader {
 
     private final Stream stream;
-
     private final long end;
     private final StreamFile[] files;
 
