@@ -79,11 +79,11 @@
       <scope>runtime</scope>
       <optional>true</optional>
     </dependency>
-    <!-- The command line's libraries: in the runnable jar, not in an application with a node inside. -->
     <dependency>
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
     </dependency>
+    <!-- The command line's libraries: in the runnable jar, not in an application with a node inside. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
