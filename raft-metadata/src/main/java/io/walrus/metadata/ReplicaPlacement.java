@@ -17,7 +17,10 @@ public final class ReplicaPlacement {
     /** For the next segment of a topic. */
     public static Placement next(
             ClusterMetadata view, TopicMetadata topic, int leader, Collection<Integer> live) {
-        return of(view, view.replicasOf(topic), leader, live);
+        // The last leader may be the one that failed, while others are only late with their leases.
+        var spares = new TreeSet<>(view.nodes().keySet());
+        spares.remove(topic.lastSegment().leaderNode());
+        return of(view, view.replicasOf(topic), leader, live, spares);
     }
 
     /**
@@ -27,18 +30,25 @@ public final class ReplicaPlacement {
      */
     public static Placement first(
             ClusterMetadata view, int asked, int leader, Collection<Integer> live) {
-        return of(view, view.replicasOf(asked), leader, live);
+        return of(view, view.replicasOf(asked), leader, live, List.of());
     }
 
     /**
      * Where too few nodes live, members that may come back fill up to two: nothing is acknowledged
      * before one of them has.
+     *
+     * @param spares the members to prefer for that
      */
     private static Placement of(
-            ClusterMetadata view, int wanted, int leader, Collection<Integer> live) {
+            ClusterMetadata view,
+            int wanted,
+            int leader,
+            Collection<Integer> live,
+            Collection<Integer> spares) {
         List<Integer> replicas = new ArrayList<>(List.of(leader));
         add(replicas, wanted, live);
         add(replicas, Math.min(2, wanted), view.draining());
+        add(replicas, Math.min(2, wanted), spares);
         add(replicas, Math.min(2, wanted), view.nodes().keySet());
         return new Placement(leader, replicas);
     }

@@ -52,6 +52,20 @@ final class ReplicaRulesTest {
         applied(new CreateTopic("logs", Placement.single(1)));
     }
 
+    /**
+     * A new metadata leader may take segments over before all survivors have renewed their leases.
+     */
+    @Test
+    void silentLeaderIsNotTheOnlyFollowerOfItsSuccessor() {
+        applied(new CreateTopic("logs", ALL));
+        TopicMetadata ledByOne = state.topic("logs").orElseThrow();
+
+        assertThat(ReplicaPlacement.next(state, ledByOne, 3, Set.of(3)).replicas())
+                .containsExactly(3, 2);
+        assertThat(ReplicaPlacement.next(state, ledByOne, 3, Set.of(1, 3)).replicas())
+                .containsExactly(3, 1);
+    }
+
     @Test
     void acknowledgementNeedsAMajorityAndItsProofTheRest() {
         applied(new CreateTopic("logs", ALL));
