@@ -34,6 +34,23 @@ final class FileHandleCacheTest {
         wal = Wal.open(setup.options(dir).openFilesMax(FILES_MAX), disk);
     }
 
+    private void openUnsynced(WalObserver observer) {
+        wal =
+                Wal.open(
+                        WalOptions.in(LogOnDisk.DIR)
+                                .fsync(FsyncPolicy.none())
+                                .openFilesMax(FILES_MAX)
+                                .observer(observer),
+                        disk);
+    }
+
+    private void cutPowerAndOpen(Setup setup) {
+        SimulatedDisk next = disk.crash(7);
+        closeCrashed();
+        disk = next;
+        open(setup);
+    }
+
     private static String topic(int n) {
         return "topic-" + n;
     }
@@ -105,13 +122,7 @@ final class FileHandleCacheTest {
                     }
                 };
         var setup = new Setup("none", Backend.MAPPED, FsyncPolicy.none());
-        wal =
-                Wal.open(
-                        WalOptions.in(LogOnDisk.DIR)
-                                .fsync(FsyncPolicy.none())
-                                .openFilesMax(FILES_MAX)
-                                .observer(slowSyncs),
-                        disk);
+        openUnsynced(slowSyncs);
         appendToAll("first ");
         isSlow.set(true);
         try {
@@ -122,10 +133,7 @@ final class FileHandleCacheTest {
         }
 
         wal.sync();
-        SimulatedDisk next = disk.crash(7);
-        closeCrashed();
-        disk = next;
-        open(setup);
+        cutPowerAndOpen(setup);
         for (int n = 0; n < TOPICS; n++) {
             assertThat(read(n)).containsExactly("first " + n, "x".repeat(40_000) + n);
         }
@@ -173,10 +181,7 @@ final class FileHandleCacheTest {
             appendToAll("round " + round + " of ");
         }
         wal.sync();
-        SimulatedDisk next = disk.crash(7);
-        closeCrashed();
-        disk = next;
-        open(setup);
+        cutPowerAndOpen(setup);
         for (int n = 0; n < TOPICS; n++) {
             assertThat(read(n))
                     .containsExactly("round 0 of " + n, "round 1 of " + n, "round 2 of " + n);
@@ -232,13 +237,7 @@ final class FileHandleCacheTest {
                     }
                 };
         disk.failOnce(DiskCall.CLOSE, path -> path.toString().contains("/streams/"), 0);
-        wal =
-                Wal.open(
-                        WalOptions.in(LogOnDisk.DIR)
-                                .fsync(FsyncPolicy.none())
-                                .openFilesMax(FILES_MAX)
-                                .observer(observer),
-                        disk);
+        openUnsynced(observer);
         appendToAll("first ");
         wal.sync();
         awaitFewOpen();

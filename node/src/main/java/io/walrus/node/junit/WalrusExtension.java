@@ -172,13 +172,9 @@ public final class WalrusExtension
         } finally {
             cluster = null;
             await(vertx.close(), STOP_SECONDS_MAX);
-            remove(dir);
+            // JUnit ends a class whose start has failed once more; a missing directory is no error.
+            FileUtils.deleteDirectory(dir.toFile());
         }
-    }
-
-    private static void remove(Path dir) throws IOException {
-        // JUnit ends a class whose start has failed once more; a missing directory is no error.
-        FileUtils.deleteDirectory(dir.toFile());
     }
 
     private static <T> T await(Future<T> future, long seconds) {

@@ -203,10 +203,7 @@ final class EntryReader {
 
     /** Checked before and after a read, because files may be removed meanwhile. */
     private void requireInRange() {
-        if (stream.isDeleted()) {
-            throw new WalException(
-                    WalException.Kind.NO_TOPIC, "the topic was deleted: " + stream.name());
-        }
+        stream.requireNotDeleted();
         if (first < stream.startOffset()) {
             throw new WalException(
                     WalException.Kind.OUT_OF_RANGE,
