@@ -28,7 +28,12 @@ public final class GroupStream implements ReadStream<TakenEntry> {
     private final StreamBuffer<TakenEntry> buffer;
     private final Deque<TakenEntry> unhandled = new ArrayDeque<>();
     private boolean taking;
-    private boolean finished;
+
+    /**
+     * Set by the thread that stops the stream, so that a reply in the context's queue is given
+     * back.
+     */
+    private volatile boolean finished;
 
     GroupStream(Vertx vertx, TopicGroup group, TakeOptions options) {
         this.vertx = vertx;
@@ -43,11 +48,13 @@ public final class GroupStream implements ReadStream<TakenEntry> {
      */
     @Override
     public GroupStream handler(Handler<TakenEntry> handler) {
+        if (handler == null) {
+            finished = true;
+        }
         return onContext(
                 () -> {
                     if (handler == null) {
                         buffer.handler(null);
-                        finished = true;
                         giveBackUnhandled();
                     } else {
                         buffer.handler(entry -> handler.handle(unhandled.remove()));

@@ -39,8 +39,10 @@ public final class GroupWorker {
     private final Set<TakenEntry> atHand = new HashSet<>();
     private final Promise<Void> closed = Promise.promise();
     private boolean isTaking;
-    private boolean isClosing;
     private long extending;
+
+    /** Set by the thread that closes, so that a reply in the context's queue is given back. */
+    private volatile boolean isClosing;
 
     GroupWorker(
             Vertx vertx,
@@ -65,11 +67,8 @@ public final class GroupWorker {
 
     /** Takes nothing more; completes when the work at hand is done and acknowledged. */
     public Future<Void> close() {
-        context.runOnContext(
-                turn -> {
-                    isClosing = true;
-                    goOn();
-                });
+        isClosing = true;
+        context.runOnContext(turn -> goOn());
         return closed.future();
     }
 

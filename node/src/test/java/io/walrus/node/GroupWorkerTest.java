@@ -21,6 +21,7 @@ import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,6 +36,8 @@ class GroupWorkerTest {
     private NodeFixture node;
     private WalrusClient client;
     private TopicGroup group;
+    private final Promise<Void> replied = Promise.promise();
+    private final Promise<Void> arrival = Promise.promise();
 
     @BeforeEach
     void startNode() {
@@ -175,15 +178,11 @@ class GroupWorkerTest {
     void entryThatArrivesDuringCloseIsNoDeadLetter() {
         NodeFixture.await(group.create(new TopicGroupOptions().setDeliveriesMax(1)));
         put("a");
-        Promise<Void> arrival = Promise.promise();
         GroupWorker worker =
-                withRepliesAfter(arrival.future())
-                        .work(new GroupWorkerOptions(), entry -> Future.succeededFuture());
-        await().until(() -> state("taken") == 1);
+                withHeldReply().work(new GroupWorkerOptions(), entry -> Future.succeededFuture());
 
-        Future<Void> closed = worker.close();
-        arrival.complete();
-        NodeFixture.await(closed);
+        whileReplyIsQueued(worker::close);
+        NodeFixture.await(worker.close());
 
         assertThat(take()).hasSize(1);
     }
@@ -192,13 +191,9 @@ class GroupWorkerTest {
     void entryThatArrivesAtAStoppedStreamIsNoDeadLetter() {
         NodeFixture.await(group.create(new TopicGroupOptions().setDeliveriesMax(1)));
         put("a");
-        Promise<Void> arrival = Promise.promise();
-        var stream =
-                withRepliesAfter(arrival.future()).stream(new TakeOptions()).handler(entry -> {});
-        await().until(() -> state("taken") == 1);
+        var stream = withHeldReply().stream(new TakeOptions()).handler(entry -> {});
 
-        stream.handler(null);
-        arrival.complete();
+        whileReplyIsQueued(() -> stream.handler(null));
 
         assertThat(take()).hasSize(1);
     }
@@ -215,12 +210,36 @@ class GroupWorkerTest {
                 .containsExactly("b", "c");
     }
 
-    private TopicGroup withRepliesAfter(Future<Void> arrival) {
+    /** Runs a step on this thread while the held reply is the event loop's next task. */
+    private void whileReplyIsQueued(Runnable step) {
+        NodeFixture.await(replied.future());
+        Promise<Void> queued = Promise.promise();
+        var done = new CompletableFuture<Void>();
+        vertx.runOnContext(
+                turn -> {
+                    arrival.complete();
+                    queued.complete();
+                    done.join();
+                });
+        try {
+            NodeFixture.await(queued.future());
+            step.run();
+        } finally {
+            done.complete(null);
+        }
+    }
+
+    private TopicGroup withHeldReply() {
         var transport =
                 new CommandTransport() {
                     @Override
                     public Future<Reply> send(Command command) {
-                        return client.send(command).compose(reply -> arrival.map(reply));
+                        return client.send(command)
+                                .compose(
+                                        reply -> {
+                                            replied.tryComplete();
+                                            return arrival.future().map(reply);
+                                        });
                     }
 
                     @Override
