@@ -28,7 +28,8 @@ import java.util.function.Consumer;
  *     larger. Default 256 MiB
  * @param openFilesMax stream files that are kept open; near it those that were not used for longest
  *     are closed, and opened again at their next use. A file with bytes that no sync has covered
- *     stays open unless it is mapped, and a sync is asked for. Default 4,096
+ *     stays open unless it is mapped, and a sync is asked for; far above the limit, appends wait
+ *     for it. Default 4,096
  * @param spin the longest that a thread under {@code each()} stays awake while its append is
  *     synced, giving way to every other; it does so only where few threads append and a sync takes
  *     no more than half of it, because waking them would take as long as the sync. Where many

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,11 +35,12 @@ final class FileHandleCacheTest {
         wal = Wal.open(setup.options(dir).openFilesMax(FILES_MAX), disk);
     }
 
-    private void openUnsynced(WalObserver observer) {
+    private void openUnsynced(Backend backend, WalObserver observer) {
         wal =
                 Wal.open(
                         WalOptions.in(LogOnDisk.DIR)
                                 .fsync(FsyncPolicy.none())
+                                .backend(backend)
                                 .openFilesMax(FILES_MAX)
                                 .observer(observer),
                         disk);
@@ -122,7 +124,7 @@ final class FileHandleCacheTest {
                     }
                 };
         var setup = new Setup("none", Backend.MAPPED, FsyncPolicy.none());
-        openUnsynced(slowSyncs);
+        openUnsynced(Backend.MAPPED, slowSyncs);
         appendToAll("first ");
         isSlow.set(true);
         try {
@@ -189,6 +191,62 @@ final class FileHandleCacheTest {
         wal.close();
     }
 
+    @Test
+    void journalOfMoreFilesThanMayBeOpenIsReplayedInPasses() {
+        var each = new Setup("each", Backend.MAPPED, FsyncPolicy.each());
+        wal = Wal.open(each.options(LogOnDisk.DIR), disk);
+        appendToAll("first ");
+        appendToAll("second ");
+        wal.readNext(topic(0), true);
+
+        cutPowerAndOpen(each);
+        assertThat(disk.openFilesPeak()).isLessThan(2 * FILES_MAX);
+
+        // The journal is gone now, so every pass must have synced its files.
+        cutPowerAndOpen(each);
+        for (int n = 0; n < TOPICS; n++) {
+            assertThat(read(n)).containsExactly("first " + n, "second " + n);
+        }
+        assertThat(wal.readNext(topic(0), true).map(Setups::text)).hasValue("second 0");
+        wal.close();
+    }
+
+    @Test
+    void appendsWaitForASlowSyncBeforeHandlesRunOutAndClosingNeedsFew()
+            throws InterruptedException {
+        var diskGoesOn = new CompletableFuture<Void>();
+        var slowSyncs =
+                new WalObserver() {
+                    @Override
+                    public void synced(long nanos) {
+                        diskGoesOn.join();
+                    }
+                };
+        openUnsynced(Backend.FILE_CHANNEL, slowSyncs);
+        var writer =
+                new Thread(
+                        () ->
+                                IntStream.range(0, 600)
+                                        .forEach(n -> wal.append(topic(n), bytes("a"))));
+
+        writer.start();
+        try {
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(
+                            () ->
+                                    streamFilesOpen() > 256
+                                            && writer.getState() != Thread.State.RUNNABLE);
+        } finally {
+            diskGoesOn.complete(null);
+        }
+        writer.join();
+
+        assertThat(read(599)).containsExactly("a");
+        wal.close();
+        assertThat(disk.openFilesPeak()).isLessThan(300);
+    }
+
     private void closeCrashed() {
         try {
             wal.close();
@@ -237,7 +295,7 @@ final class FileHandleCacheTest {
                     }
                 };
         disk.failOnce(DiskCall.CLOSE, path -> path.toString().contains("/streams/"), 0);
-        openUnsynced(observer);
+        openUnsynced(Backend.MAPPED, observer);
         appendToAll("first ");
         wal.sync();
         awaitFewOpen();

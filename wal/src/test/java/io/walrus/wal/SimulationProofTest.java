@@ -2,11 +2,14 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.proof.Effort;
 import io.walrus.wal.proof.Simulation;
+import io.walrus.wal.sim.ChangedDisk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -79,9 +82,17 @@ final class SimulationProofTest {
         }
     }
 
+    /** Every third life is short of mappings: some are refused, and files are unmapped often. */
+    private static Disk diskOf(long seed, Disk disk) {
+        var random = new Random(seed);
+        return seed % 3 == 0
+                ? ChangedDisk.withMappings(disk, () -> random.nextInt(6), 4, () -> {})
+                : disk;
+    }
+
     private static void live(long seed) {
         try {
-            new Simulation(seed, Wal::open).run();
+            new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk))).run();
         } catch (AssertionError broken) {
             throw new AssertionError(
                     "replay with: mvn -q verify -pl wal -Dtest=SimulationProofTest -Dwalrus.seed="

@@ -83,7 +83,8 @@ class SourceRulesTest {
                 .and()
                 .haveModifier(PUBLIC)
                 .should()
-                .haveNameMatching(".*\\.(Closeables|Disk|DiskFile|FullDisk|MappedRegion|RealDisk)")
+                .haveNameMatching(
+                        ".*\\.(Closeables|Disk|DiskFile|FullDisk|MappedRegion|Mappings|RealDisk)")
                 .check(PRODUCTION);
     }
 

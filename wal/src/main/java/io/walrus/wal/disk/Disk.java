@@ -78,6 +78,11 @@ public interface Disk extends Closeable {
         return false;
     }
 
+    /** The mappings that count towards the same limit as those of this disk's files. */
+    default Mappings mappings() {
+        return ProcessMappings.ALL;
+    }
+
     /** Lets go of what all files share. They are closed before. */
     @Override
     default void close() {}

@@ -151,8 +151,9 @@ final class RealDiskFile implements DiskFile {
                         new RandomAccessFile(
                                 path.toFile(),
                                 mode == FileChannel.MapMode.READ_ONLY ? "r" : "rw")) {
-                    return new MappedRegion(
-                            handle.getChannel().map(mode, 0, bytes).order(ByteOrder.LITTLE_ENDIAN));
+                    ByteBuffer mapping = handle.getChannel().map(mode, 0, bytes);
+                    ProcessMappings.ALL.add(mapping);
+                    return new MappedRegion(mapping.order(ByteOrder.LITTLE_ENDIAN));
                 } catch (ClosedByInterruptException again) {
                     interrupted = true;
                 }

@@ -83,6 +83,7 @@ public final class Engine {
     private final Map<String, Stream> streams = new ConcurrentHashMap<>();
     private final StreamCursors streamCursors = new StreamCursors(this);
     private final RecoveryReport recovery;
+    private final FileLimits fileLimits;
 
     /** Held shared while waiting for engine threads, exclusively to close the log. */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
@@ -150,6 +151,7 @@ public final class Engine {
             throw failed;
         }
         this.recovery = left.report(streams.size());
+        this.fileLimits = new FileLimits(this, openFiles, services.files().mappingLimit());
     }
 
     /** Enough for a thousand busy topics, and a small part of the heap. */
@@ -274,8 +276,11 @@ public final class Engine {
         return topic == null ? null : streams.get(topic);
     }
 
-    /** The stream of a name, created if necessary; not synced. */
+    /**
+     * The stream of a name, created if necessary; not synced. Waits if files must be closed first.
+     */
     public Stream streamOrNew(String topic) {
+        fileLimits.awaitHandles();
         Stream there = find(topic);
         if (there != null) {
             return there;

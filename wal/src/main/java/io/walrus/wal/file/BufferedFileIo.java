@@ -200,6 +200,12 @@ public final class BufferedFileIo implements FileIo {
     }
 
     @Override
+    public void release() throws IOException {
+        releaseBuffer();
+        file.release();
+    }
+
+    @Override
     public void close() throws IOException {
         discardBuffer(false);
         file.close();

@@ -144,6 +144,13 @@ public final class ChannelFileIo implements UnbufferedFileIo {
     }
 
     @Override
+    public void release() {
+        kept = null;
+        reserved = null;
+        handle.allowClosing();
+    }
+
+    @Override
     public void close() throws IOException {
         handle.close();
     }

@@ -36,6 +36,7 @@ public final class FileFactory {
     private final FileHandleCache openFiles;
 
     private final WriteBuffers tails;
+    private final MappingLimit mappingLimit;
 
     public FileFactory(
             Disk disk,
@@ -48,6 +49,11 @@ public final class FileFactory {
         this.fileBytes = (int) fileBytes;
         this.openFiles = openFiles;
         this.tails = tails;
+        this.mappingLimit = new MappingLimit(disk.mappings());
+    }
+
+    public MappingLimit mappingLimit() {
+        return mappingLimit;
     }
 
     /** Size of the next file; 0 for a stream's first. */
@@ -114,14 +120,17 @@ public final class FileFactory {
         FileIo bytes =
                 switch (backend) {
                     case AUTO, MAPPED ->
-                            tails.over(handle, new MappedFileIo(disk, handle), sizeBytes);
+                            tails.over(
+                                    handle,
+                                    new FallbackFileIo(disk, handle, mappingLimit),
+                                    sizeBytes);
                     case FILE_CHANNEL -> new ChannelFileIo(handle);
                     case IO_URING -> tails.over(handle, new ChannelFileIo(handle), sizeBytes);
                 };
         if (made != null) {
-            if (backend == Backend.AUTO || backend == Backend.MAPPED) {
-                // It has only zeros until its header is written, through the mapping.
-                handle.mapped();
+            if (sizeBytes >= PREPARED_AHEAD_FROM_BYTES) {
+                // It may stay unused for long, and its zeros need no sync.
+                handle.allowClosing();
             }
             openFiles.opened(handle);
         }

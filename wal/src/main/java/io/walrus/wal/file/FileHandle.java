@@ -109,6 +109,12 @@ public final class FileHandle implements Closeable {
         isMapped = true;
     }
 
+    /** The file has no mapping and nothing that needs a sync. */
+    void allowClosing() {
+        needsSync = false;
+        isMapped = false;
+    }
+
     /** The file was written to, through this handle or through a mapping. */
     void wrote() {
         if (!needsSync) {

@@ -18,6 +18,9 @@ public final class FileHandleCache {
     /** Files that one opening checks at most, to bound the time of an append. */
     private static final int LOOKS_MAX = 32;
 
+    /** Appends do not wait for so few files above a small limit. */
+    private static final int EXCESS_MIN = 256;
+
     private final int max;
 
     /** Closing begins below the limit, since a first pass only clears marks of recent use. */
@@ -56,6 +59,11 @@ public final class FileHandleCache {
         if (count.get() > max && syncAsked.compareAndSet(false, true)) {
             sync.run();
         }
+    }
+
+    /** Whether files are opened so much faster than they are synced that appends must wait. */
+    public boolean isOverrun() {
+        return count.get() - max > Math.max(EXCESS_MIN, max / 2);
     }
 
     /** Everything written before is synced; a first pass clears the files' marks of recent use. */

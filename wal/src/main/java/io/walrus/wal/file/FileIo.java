@@ -79,6 +79,12 @@ public interface FileIo extends Closeable {
         return () -> {};
     }
 
+    /**
+     * Gives up buffers and mappings until the next use, and lets the handle close. Nothing may need
+     * a sync, and no write or sync may run.
+     */
+    void release() throws IOException;
+
     /** Truncates the file after its last frame. */
     void trim(int usedBytes) throws IOException;
 

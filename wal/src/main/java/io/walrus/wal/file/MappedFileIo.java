@@ -109,15 +109,6 @@ public final class MappedFileIo implements UnbufferedFileIo {
         }
     }
 
-    /** Only a mapping can sync a range. */
-    @Override
-    public void forceRange(int usedBytes) throws IOException {
-        if (writable == null) {
-            mapForWriting();
-        }
-        force(usedBytes);
-    }
-
     @Override
     public void trim(int usedBytes) throws IOException {
         synchronized (this) {
@@ -127,6 +118,13 @@ public final class MappedFileIo implements UnbufferedFileIo {
                 readable = mapped.slice(0, usedBytes).order(ByteOrder.LITTLE_ENDIAN);
             }
         }
+    }
+
+    @Override
+    public synchronized void release() {
+        readable = null;
+        writable = null;
+        handle.allowClosing();
     }
 
     @Override

@@ -181,6 +181,15 @@ public final class StreamFile {
         return marks;
     }
 
+    /**
+     * See {@link FileIo#release}. The next append begins with a fill, which maps the file before
+     * anything is written.
+     */
+    public void release() throws IOException {
+        bytes.release();
+        filledBytes = usedBytes;
+    }
+
     public Path path() {
         return path;
     }

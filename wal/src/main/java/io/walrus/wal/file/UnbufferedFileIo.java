@@ -13,5 +13,7 @@ interface UnbufferedFileIo extends FileIo {
      * As {@link #force}; what was written as zeros behind the used bytes may stay in memory. For a
      * file that the buffer was flushed to.
      */
-    void forceRange(int usedBytes) throws IOException;
+    default void forceRange(int usedBytes) throws IOException {
+        force(usedBytes);
+    }
 }

@@ -42,9 +42,14 @@ final class JournalReplay {
             return 0;
         }
         List<JournalFile> files = files();
-        for (JournalFile file : files) {
-            replay(file);
-        }
+        RecoveryReportBuilder report = findings;
+        do {
+            for (JournalFile file : files) {
+                replay(file, report);
+            }
+            // Later passes find the same.
+            report = new RecoveryReportBuilder();
+        } while (target.endPass());
         target.force();
         for (JournalFile done : files) {
             disk.delete(done.path());
@@ -82,13 +87,14 @@ final class JournalReplay {
         return files;
     }
 
-    private void replay(JournalFile journal) throws IOException {
+    private void replay(JournalFile journal, RecoveryReportBuilder report) throws IOException {
         try (DiskFile file = disk.openReadOnly(journal.path())) {
-            replay(journal.path(), new JournalRecords(file, journal.header().salt()));
+            replay(journal.path(), new JournalRecords(file, journal.header().salt()), report);
         }
     }
 
-    private void replay(Path path, JournalRecords records) throws IOException {
+    private void replay(Path path, JournalRecords records, RecoveryReportBuilder report)
+            throws IOException {
         int position = JournalHeader.BYTES;
         while (true) {
             JournalRecord record = records.at(position);
@@ -97,7 +103,7 @@ final class JournalReplay {
                 if (next < 0) {
                     break;
                 }
-                findings.damage(
+                report.damage(
                         "",
                         path,
                         position,
@@ -109,7 +115,7 @@ final class JournalReplay {
             apply(record, records, position);
             position += JournalRecord.padded(record.frameBytes());
         }
-        findings.scanned(position);
+        report.scanned(position);
     }
 
     private void apply(JournalRecord record, JournalRecords records, int position)

@@ -50,7 +50,7 @@ public final class LogRecovery {
     /** Returns the highest sequence that a file of the journal had. */
     public long replayJournal() throws IOException {
         Path dir = options.directory();
-        try (var target = new ReplayTarget(disk, dir, catalog, cursors)) {
+        try (var target = new ReplayTarget(disk, dir, catalog, cursors, options.openFilesMax())) {
             return new JournalReplay(disk, dir.resolve(LogLayout.JOURNAL), findings, target).run();
         }
     }

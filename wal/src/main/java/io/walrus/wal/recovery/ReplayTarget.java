@@ -17,12 +17,16 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
  * The stream files and cursors that a replay writes to. Recreates files that a power cut removed.
  * One thread.
+ *
+ * <p>A file stays open until it is synced. If the journal names more files than may be open, the
+ * frames of the others are left for another pass.
  */
 final class ReplayTarget implements AutoCloseable {
 
@@ -36,6 +40,9 @@ final class ReplayTarget implements AutoCloseable {
     private final Map<Key, Target> targets = new LinkedHashMap<>();
     private final Map<Long, Set<Integer>> slots = new HashMap<>();
     private final Set<Path> directories = new HashSet<>();
+    private final Set<Key> finished = new HashSet<>();
+    private final int openFilesMax;
+    private boolean hasSkipped;
     private boolean cursorsMoved;
     private long heldBytes;
 
@@ -60,7 +67,8 @@ final class ReplayTarget implements AutoCloseable {
         }
     }
 
-    ReplayTarget(Disk disk, Path dir, Catalog catalog, CursorStore cursors) {
+    ReplayTarget(Disk disk, Path dir, Catalog catalog, CursorStore cursors, int openFilesMax) {
+        this.openFilesMax = openFilesMax;
         this.disk = disk;
         this.dir = dir;
         this.catalog = catalog;
@@ -87,7 +95,7 @@ final class ReplayTarget implements AutoCloseable {
             return;
         }
         Target target = target(header);
-        if (target.file == null) {
+        if (target == null || target.file == null) {
             return;
         }
         if (target.sizeBytes < position + frame.remaining()) {
@@ -104,11 +112,16 @@ final class ReplayTarget implements AutoCloseable {
         }
     }
 
+    /** Null if the file belongs to another pass. */
     private Target target(FileHeader header) throws IOException {
         var key = new Key(header.streamId(), header.seq());
         Target known = targets.get(key);
-        if (known != null) {
+        if (known != null || finished.contains(key)) {
             return known;
+        }
+        if (targets.size() == openFilesMax) {
+            hasSkipped = true;
+            return null;
         }
         Path path =
                 LogLayout.streamIn(dir, header.streamId())
@@ -172,14 +185,23 @@ final class ReplayTarget implements AutoCloseable {
         file.write(0, bytes);
     }
 
-    /** Everything that was replayed is durable after this. */
-    void force() throws IOException {
+    /** Syncs and closes the files of this pass; returns whether another one is needed. */
+    boolean endPass() throws IOException {
         writeAll();
         for (Target target : targets.values()) {
             if (target.file != null) {
                 target.file.force();
             }
         }
+        finished.addAll(targets.keySet());
+        close();
+        boolean needsAnother = hasSkipped;
+        hasSkipped = false;
+        return needsAnother;
+    }
+
+    /** After the last pass: everything that was replayed is durable after this. */
+    void force() throws IOException {
         for (Path directory : directories) {
             disk.syncDirectory(directory);
         }
@@ -195,6 +217,8 @@ final class ReplayTarget implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Closeables.all(targets.values().stream().map(Target::file).toList());
+        List<DiskFile> open = targets.values().stream().map(Target::file).toList();
+        targets.clear();
+        Closeables.all(open);
     }
 }

@@ -299,6 +299,8 @@ public final class FileChain {
     public void markDurable() throws IOException {
         for (StreamFile file : files) {
             file.mark();
+            // The mark needs no sync, and there may be more files than handles.
+            file.release();
         }
     }
 

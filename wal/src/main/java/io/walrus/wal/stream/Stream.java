@@ -369,6 +369,22 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
+    /** Releases the files that have not changed since their last sync. No sync may run. */
+    public void releaseSyncedFiles() throws IOException {
+        lock.lock();
+        try {
+            viewed = null;
+            view = null;
+            for (StreamFile file : chain.files()) {
+                if (!file.isDirty()) {
+                    file.release();
+                }
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Refuses further appends; returns the end offset, which may not be durable yet. */
     public long stopForSeal() {
         lock.lock();

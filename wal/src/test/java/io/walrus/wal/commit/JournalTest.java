@@ -5,19 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.WalObserver;
-import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.format.JournalHeader;
 import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.health.LogHealth;
+import io.walrus.wal.sim.ChangedDisk;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +76,13 @@ final class JournalTest {
     /** The disk reports space and then refuses it: a quota, or another process. */
     @Test
     void goesOnWithoutASpareThatThereWasNoSpaceFor() throws IOException {
-        journal = new Journal(sayingThereIsRoom(disk), DIR, salts::incrementAndGet, 9, FILE_BYTES);
+        journal =
+                new Journal(
+                        ChangedDisk.withAvailableBytes(disk, Long.MAX_VALUE),
+                        DIR,
+                        salts::incrementAndGet,
+                        9,
+                        FILE_BYTES);
         disk.leaveRoom(FILE_BYTES / 2);
         fill();
         journal.prepareSpare();
@@ -91,22 +95,6 @@ final class JournalTest {
         assertThat(journal.wantsSpare()).isTrue();
         journal.prepareSpare();
         assertThat(journal.wantsSpare()).isFalse();
-    }
-
-    private static Disk sayingThereIsRoom(SimulatedDisk disk) {
-        return (Disk)
-                Proxy.newProxyInstance(
-                        Disk.class.getClassLoader(),
-                        new Class<?>[] {Disk.class},
-                        (proxy, method, arguments) -> {
-                            try {
-                                return method.getName().equals("availableBytes")
-                                        ? Long.MAX_VALUE
-                                        : method.invoke(disk, arguments);
-                            } catch (InvocationTargetException thrown) {
-                                throw thrown.getCause();
-                            }
-                        });
     }
 
     @Test

@@ -207,10 +207,10 @@ final class BufferedFileIoTest {
         bytes.force(used);
         bytes.trim(used);
         bytes.force(used);
+        assertReadable("ab");
         byte[] durable = disk.crash(3).files().get(PATH);
         assertThat(Arrays.copyOf(durable, FRAME_BYTES)).containsOnly('a');
         assertThat(Arrays.copyOfRange(durable, FRAME_BYTES, used)).containsOnly('b');
-        assertReadable("ab");
     }
 
     @Test

@@ -53,6 +53,7 @@ public final class SimulatedDisk implements Disk {
     private long callsFromFaultToPowerCut = -1;
     private boolean sectorsTear = true;
     private boolean forcesTogether;
+    private int openFilesPeak;
     private Names atPowerCut;
 
     public SimulatedDisk(long seed) {
@@ -211,6 +212,11 @@ public final class SimulatedDisk implements Disk {
         return List.copyOf(openPaths);
     }
 
+    /** The most files that were open at once. */
+    public synchronized int openFilesPeak() {
+        return openFilesPeak;
+    }
+
     /**
      * Files of which a handle that may write was closed while some of their bytes were not durable:
      * nobody would hear that the system failed to write them.
@@ -362,6 +368,7 @@ public final class SimulatedDisk implements Disk {
 
     private DiskFile handle(Path path, Contents contents, boolean mayWrite) {
         openPaths.add(path);
+        openFilesPeak = Math.max(openFilesPeak, openPaths.size());
         return new SimulatedFile(this, path, contents, mayWrite);
     }
 

@@ -1,0 +1,52 @@
+package io.walrus.wal.file;
+
+import io.walrus.wal.disk.Mappings;
+
+/**
+ * Keeps a log below the system's limit of mappings. From half of the limit on it asks for idle
+ * files to be unmapped, and from three quarters on it allows no new mapping. Any thread.
+ */
+public final class MappingLimit {
+
+    /** Unmapping pauses the process, so this part of the limit is requested between two runs. */
+    private static final int PART_BETWEEN_RUNS = 8;
+
+    private final Mappings mappings;
+
+    private Runnable unmapSoon = () -> {};
+    private int requestsUntilRun;
+    private boolean isRunning;
+
+    MappingLimit(Mappings mappings) {
+        this.mappings = mappings;
+    }
+
+    /**
+     * @param ask has idle files unmapped on another thread, and {@link #unmapped} called then
+     */
+    public synchronized void unmapBy(Runnable ask) {
+        unmapSoon = ask;
+        isRunning = false;
+    }
+
+    /** Whether one more file may be mapped. */
+    synchronized boolean allowsAnother() {
+        int count = mappings.count();
+        if (requestsUntilRun > 0) {
+            requestsUntilRun--;
+        } else if (count >= mappings.max() / 2 && !isRunning) {
+            isRunning = true;
+            unmapSoon.run();
+        }
+        return count < mappings.max() / 4 * 3;
+    }
+
+    /** Idle files have given up their mappings: frees them. */
+    public void unmapped() {
+        mappings.collect();
+        synchronized (this) {
+            requestsUntilRun = mappings.max() / PART_BETWEEN_RUNS;
+            isRunning = false;
+        }
+    }
+}
