@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.commons.io.FileUtils;
@@ -50,6 +51,7 @@ final class WarmUp {
     private final Path dir;
     private final Duration timeMax;
     private final LongSupplier realEntries;
+    private final ClientTraffic clients;
     private final Supplier<Vertx> newVertx;
     private final Thread thread = new Thread(this::runQuietly, "walrus-warm-up");
     private final long startedNanos = System.nanoTime();
@@ -64,6 +66,12 @@ final class WarmUp {
         this.dir = real.directory().resolve(DIRECTORY);
         this.timeMax = timeMax;
         this.realEntries = realEntries;
+        this.clients =
+                new ClientTraffic(
+                        realEntries,
+                        () ->
+                                LockSupport.parkNanos(
+                                        TimeUnit.MILLISECONDS.toNanos(ClientTraffic.PAUSE_MILLIS)));
         this.newVertx = newVertx;
     }
 
@@ -90,12 +98,12 @@ final class WarmUp {
     /** Removes what a killed process has left, warms up, and returns the number of rounds. */
     int run() throws IOException {
         deleteDirectory();
-        if (!isWanted() || !hasRoom()) {
+        if (!awaitTurn() || !hasRoom()) {
             return 0;
         }
         // The JVM discards compiled code when a node stops for the first time, so one stops early.
         int rounds = onScratchNode(FIRST_ROUNDS);
-        rounds += isWanted() ? onScratchNode(Integer.MAX_VALUE) : 0;
+        rounds += awaitTurn() ? onScratchNode(Integer.MAX_VALUE) : 0;
         if (!isStopped() && realEntries.getAsLong() == 0) {
             // An idle node would keep the grown heap.
             System.gc();
@@ -110,7 +118,7 @@ final class WarmUp {
             WalrusNode scratch = WalrusNode.create(vertx, scratchOptions(token)).start().await();
             try {
                 return untilCompiled(
-                        new WarmUpRequests(scratch.clientPort(), token.token(), this::isWanted),
+                        new WarmUpRequests(scratch.clientPort(), token.token(), this::awaitTurn),
                         roundsMax);
             } finally {
                 scratch.stop().await();
@@ -119,6 +127,10 @@ final class WarmUp {
             vertx.close().await();
             deleteDirectory();
         }
+    }
+
+    private boolean awaitTurn() {
+        return clients.awaitQuiet(this::isWanted);
     }
 
     private boolean isWanted() {

@@ -23,10 +23,13 @@ class WarmUpTest {
         assumeTrue(
                 Files.getFileStore(dir).getUsableSpace() > 2L << 30,
                 "the disk is too full for a warm-up");
-        var entries = new AtomicLong();
+        var looks = new AtomicLong();
 
         int rounds =
-                warmUp(Duration.ofHours(1), () -> entries.addAndGet(WarmUp.BUSY_ENTRIES / 5)).run();
+                warmUp(
+                                Duration.ofHours(1),
+                                () -> looks.incrementAndGet() < 8 ? 0 : WarmUp.BUSY_ENTRIES)
+                        .run();
 
         assertThat(rounds).isOne();
         assertThat(dir).isEmptyDirectory();
