@@ -27,6 +27,11 @@ final class AdmissionGate {
         return false;
     }
 
+    /** Admits a request of no size that must not be refused. */
+    void enterBeyondLimit() {
+        requests.incrementAndGet();
+    }
+
     void leave(long requestBytes) {
         bytes.addAndGet(-requestBytes);
         requests.decrementAndGet();

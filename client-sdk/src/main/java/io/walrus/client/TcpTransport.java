@@ -297,8 +297,13 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         if (last != null) {
             last.abandon("the client is closed", null);
         }
-        Future<Void> netClosed = net == null ? Future.succeededFuture() : net.close();
-        netClosed.onComplete(done -> ended.tryComplete());
+        // NetClient.close() returns null if its verticle has ended and it was garbage collected.
+        Future<Void> netClosed = net == null ? null : net.close();
+        if (netClosed == null) {
+            ended.tryComplete();
+        } else {
+            netClosed.onComplete(done -> ended.tryComplete());
+        }
     }
 
     /** Made here, since it ends with the verticle that makes it: a caller's may be another one. */
@@ -328,10 +333,19 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             return;
         }
         SocketAddress address = addresses.get(addressIndex);
-        net().connect(address)
+        openSocket(address)
                 .onComplete(
                         socket -> onConnected(socket, address),
                         failure -> onConnectFailed(address, failure, tried));
+    }
+
+    private Future<NetSocket> openSocket(SocketAddress address) {
+        try {
+            return net().connect(address);
+        } catch (IllegalStateException garbageCollected) {
+            net = null;
+            return Future.failedFuture(garbageCollected);
+        }
     }
 
     private void onConnected(NetSocket socket, SocketAddress address) {
@@ -361,7 +375,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                         nanoClock.getAsLong(),
                         options.getRequestTimeoutMillis(),
                         context);
-        gate.tryEnter(0);
+        gate.enterBeyondLimit();
         setDeadline(auth);
         first.add(auth);
         fresh.write(first);

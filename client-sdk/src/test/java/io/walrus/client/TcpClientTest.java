@@ -17,6 +17,7 @@ import io.walrus.protocol.Request;
 import io.walrus.scripted.ClosedPort;
 import io.walrus.scripted.ScriptedServer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -68,6 +69,16 @@ class TcpClientTest {
                 .contains(new Entry(2, 7, 8, Buffer.buffer("placed")));
         assertThat(await(client.state("t")).getInteger("current_segment")).isEqualTo(3);
         assertThat(await(client.metrics()).getInteger("id")).isEqualTo(1);
+    }
+
+    @Test
+    void closeCompletesAfterTheTokenWasSentWithAFullQueue() {
+        options.setToken("s3cret").setPendingMax(1);
+        WalrusClient client = client(ScriptedServer.answering(vertx, request -> Reply.ok()));
+
+        await(client.register("t"));
+
+        assertThat(client.close().toCompletionStage()).succeedsWithin(Duration.ofSeconds(30));
     }
 
     @Test

@@ -4,12 +4,16 @@ import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.vertx.core.Context;
+import io.vertx.core.Deployable;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Reply;
 import io.walrus.scripted.ScriptedServer;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
@@ -74,6 +78,48 @@ class UndeployHookTest {
         await(vertx.undeploy(await(vertx.deployVerticle(user))));
 
         assertThat(await(client.waitFor("t", Place.FIRST, 1_000))).isTrue();
+    }
+
+    @Test
+    void closeCompletesAfterVertxHasDroppedTheNetClient() {
+        WalrusClient client = clientOfAnEndedVerticle();
+        failureOf(client.register("t"));
+
+        System.gc();
+
+        await(client.close());
+    }
+
+    @Test
+    void aRequestIsTriedAfterVertxHasDroppedTheNetClient() {
+        WalrusClient client = clientOfAnEndedVerticle();
+        failureOf(client.register("t"));
+
+        System.gc();
+
+        assertThat(failureOf(client.register("t"))).hasRootCauseInstanceOf(ConnectException.class);
+    }
+
+    /** Only a verticle or an open connection keeps a NetClient alive, and this one has neither. */
+    private WalrusClient clientOfAnEndedVerticle() {
+        Promise<Context> ended = Promise.promise();
+        Deployable owner =
+                context -> {
+                    ended.complete(context);
+                    return Future.succeededFuture();
+                };
+        await(vertx.undeploy(await(vertx.deployVerticle(owner))));
+        var options =
+                new WalrusClientOptions()
+                        .setStoredOnce(false)
+                        .setConnectRoundsMax(2)
+                        // A time-out would hide a hang.
+                        .setRequestTimeoutMillis(600_000)
+                        .setAddresses("127.0.0.1:1");
+        Promise<WalrusClient> created = Promise.promise();
+        await(ended.future())
+                .runOnContext(turn -> created.complete(WalrusClient.create(vertx, options)));
+        return await(created.future());
     }
 
     @Test

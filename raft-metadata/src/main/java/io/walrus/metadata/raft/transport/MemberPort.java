@@ -14,6 +14,7 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -170,7 +171,10 @@ public final class MemberPort {
         closed = true;
         links.values().forEach(PeerConnection::close);
         sessions.forEach(PortSession::close);
-        return server.close().eventually(client::close);
+        // NetClient.close() returns null if Vert.x has closed and it was garbage collected.
+        return server.close()
+                .eventually(
+                        () -> Objects.requireNonNullElse(client.close(), Future.succeededFuture()));
     }
 
     private PeerConnection link(String address) {
