@@ -206,6 +206,7 @@ final class SegmentWriter {
      */
     private void drain(boolean mayWait) {
         boolean isDone = true;
+        boolean sawStop = false;
         try {
             if (unwritten != null) {
                 write(unwritten, true);
@@ -227,7 +228,8 @@ final class SegmentWriter {
             }
             if (isDone) {
                 stopIf(isFull());
-                if (stopped) {
+                sawStop = stopped;
+                if (sawStop) {
                     lastWrite.whenComplete((offset, failure) -> halted.complete(null));
                 }
             }
@@ -238,7 +240,8 @@ final class SegmentWriter {
             workers.execute(() -> drain(true));
             return;
         }
-        if (!queue.isEmpty()) {
+        // An append or a stop that came during this drain could not schedule another.
+        if (!queue.isEmpty() || stopped && !sawStop) {
             schedule();
         }
         reportDrained();
