@@ -379,6 +379,8 @@
               <walrus.thorough>${walrus.thorough}</walrus.thorough>
               <walrus.compiler>${walrus.compiler}</walrus.compiler>
               <maven.home>${maven.home}</maven.home>
+              <!-- No test takes the port of a node that a test in another process has stopped for a moment. -->
+              <walrus.portRangePart>+${surefire.forkNumber}</walrus.portRangePart>
             </systemPropertyVariables>
           </configuration>
         </plugin>

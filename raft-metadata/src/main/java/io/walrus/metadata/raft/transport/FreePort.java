@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Chooses a port that a member can keep for good. A port that the system gives for the asking is
@@ -20,14 +21,29 @@ public final class FreePort {
 
     private static final int TRIES_MAX = 200;
 
+    private static final int PORTS = LAST - FIRST + 1;
+    private static final int PARTS = 4;
+
+    /** A port is not bound at once, so it is given out again only after all the others. */
+    private static final AtomicInteger NEXT = new AtomicInteger(firstIndex());
+
     private FreePort() {}
+
+    /** Processes that run side by side can each name their own part of the range to begin in. */
+    private static int firstIndex() {
+        Integer part = Integer.getInteger("walrus.portRangePart");
+        var random = ThreadLocalRandom.current();
+        return part == null
+                ? random.nextInt(PORTS)
+                : part * (PORTS / PARTS) + random.nextInt(PORTS / PARTS / 2);
+    }
 
     /** A port that nobody listens on at that address, in this moment. */
     public static int free(String host) throws IOException {
         InetAddress address = InetAddress.getByName(HostPort.bare(host));
         IOException last = null;
         for (int i = 0; i < TRIES_MAX; i++) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST, LAST + 1);
+            int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), PORTS);
             try (var socket = new ServerSocket(port, 1, address)) {
                 return socket.getLocalPort();
             } catch (IOException taken) {

@@ -7,9 +7,19 @@ import io.walrus.metadata.raft.RaftMetadata;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class FreePortTest {
+
+    @Test
+    void aPortThatIsNotBoundYetIsNotGivenOutAgain() throws IOException {
+        var ports = new ArrayList<Integer>();
+        for (int i = 0; i < 800; i++) {
+            ports.add(RaftMetadata.freePort("127.0.0.1"));
+        }
+        assertThat(ports).doesNotHaveDuplicates();
+    }
 
     @Test
     void aMemberTakesAPortThatNoOutgoingConnectionIsGiven() throws IOException {
