@@ -250,7 +250,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     /** The end waits for an empty gate, and a refused request may just have stood in it. */
     private void askForATurnIfEnding() {
-        if (closed.get()) {
+        if (closed.get() && !ended.future().isComplete()) {
             askForATurn();
         }
     }

@@ -123,6 +123,19 @@ class UndeployHookTest {
     }
 
     @Test
+    void aClosedClientRefusesAlsoAfterVertxHasClosed() {
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        new WalrusClientOptions().setStoredOnce(false).setAddresses("127.0.0.1:1"));
+        await(client.close());
+        await(vertx.close());
+
+        assertThat(failureOf(client.register("t")).kind())
+                .isEqualTo(WalrusClientException.Kind.CLOSED);
+    }
+
+    @Test
     void closedClientDoesNotDelayTheUndeployment() {
         WalrusClient client =
                 WalrusClient.create(vertx, new WalrusClientOptions().setAddresses("127.0.0.1:1"));
