@@ -5,9 +5,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Limits the memory of all write buffers together. Any thread; no lock. */
 public final class BufferMemory {
 
+    private final long totalBytes;
     private final AtomicLong leftBytes;
 
     public BufferMemory(long bytes) {
+        totalBytes = bytes;
         leftBytes = new AtomicLong(bytes);
     }
 
@@ -21,6 +23,11 @@ public final class BufferMemory {
             left = leftBytes.get();
         }
         return false;
+    }
+
+    /** Whether at most an eighth would be in use with so many bytes more. */
+    boolean hasPlentyFor(int bytes) {
+        return totalBytes - leftBytes.get() + bytes <= totalBytes / 8;
     }
 
     void release(long bytes) {

@@ -27,11 +27,20 @@ public final class BufferedFileIo implements FileIo {
     private static final int BUFFERS_PER_FILE = 16;
     private static final int BUFFERS_MAX = 2;
 
+    /**
+     * For a few busy files under a journal. The append that finds the buffer full waits until it is
+     * written, and with smaller buffers that shows in the 99th percentile.
+     */
+    private static final int ENLARGED_BYTES = 256 << 10;
+
+    private static final int ENLARGED_FROM_FILE_BYTES = 1 << 20;
+
     private final FileHandle handle;
     private final UnbufferedFileIo file;
     private final BufferMemory memory;
     private final BufferCopy copy;
-    private final int bufferBytes;
+    private final int usualBytes;
+    private final boolean mayEnlarge;
     private final Deque<Retired> retired = new ArrayDeque<>(BUFFERS_MAX);
     private volatile WriteBuffer buffer;
 
@@ -39,6 +48,7 @@ public final class BufferedFileIo implements FileIo {
     private volatile int end;
 
     private int buffers;
+    private int bufferBytes;
     private boolean toBuffer;
 
     /** A flushed buffer; the journal may still read frames from it. */
@@ -56,7 +66,8 @@ public final class BufferedFileIo implements FileIo {
         this.copy = copy;
         int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
         // The padding behind the last frame is in it too.
-        this.bufferBytes = FrameFormat.padded(Math.min(LARGEST_BYTES, part));
+        this.usualBytes = FrameFormat.padded(Math.min(LARGEST_BYTES, part));
+        this.mayEnlarge = copy == BufferCopy.JOURNAL && sizeBytes >= ENLARGED_FROM_FILE_BYTES;
     }
 
     @Override
@@ -67,7 +78,7 @@ public final class BufferedFileIo implements FileIo {
                 flushBuffer();
                 retired.add(new Retired(current.bytes(), copy.neededUpTo(ends)));
             }
-            boolean isKept = length <= bufferBytes && copy.begin(position, ends.nextOffset());
+            boolean isKept = length <= usualBytes && copy.begin(position, ends.nextOffset());
             ByteBuffer next = isKept ? nextBuffer(ends.visibleEnd()) : null;
             buffer = next == null ? null : new WriteBuffer(next, position);
             // A reader that copies the old bytes must see that the buffer has changed.
@@ -86,6 +97,10 @@ public final class BufferedFileIo implements FileIo {
         Retired oldest = retired.peek();
         if (oldest != null && oldest.upTo() <= visibleEnd) {
             return retired.remove().bytes();
+        }
+        if (buffers == 0) {
+            boolean isEnlarged = mayEnlarge && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
+            bufferBytes = isEnlarged ? ENLARGED_BYTES : usualBytes;
         }
         if (buffers == BUFFERS_MAX || !memory.acquire(bufferBytes)) {
             return null;

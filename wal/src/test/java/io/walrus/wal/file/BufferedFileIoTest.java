@@ -95,6 +95,37 @@ final class BufferedFileIoTest {
     }
 
     @Test
+    void aLargeFileHasLargeBuffersOnlyWhileMemoryIsPlenty() throws IOException {
+        var memory = new BufferMemory(4 << 20);
+        Path path = PATH.resolveSibling("large");
+        var handle =
+                new FileHandle(
+                        disk, path, disk.create(path), new FileHandleCache(100, WalObserver.NONE));
+        handle.fill(0, 1 << 20);
+        bytes =
+                new BufferedFileIo(
+                        handle,
+                        new MappedFileIo(disk, handle),
+                        1 << 20,
+                        memory,
+                        BufferCopy.JOURNAL);
+        String letters = "abc".repeat(100);
+
+        for (char letter : letters.toCharArray()) {
+            assertThat(append(letter).capacity()).isEqualTo(256 << 10);
+        }
+        assertReadable(letters);
+        bytes.releaseBuffer();
+        assertThat(memory.leftBytes()).isEqualTo(4 << 20);
+
+        memory.acquire(1 << 20);
+        assertThat(append('d').capacity()).isEqualTo(32 << 10);
+        assertReadable(letters + "d");
+        bytes.releaseBuffer();
+        assertThat(memory.leftBytes()).isEqualTo(3 << 20);
+    }
+
+    @Test
     void aFrameIsReadBeforeItIsInTheFile() throws IOException {
         append('a');
         append('b');
