@@ -19,8 +19,6 @@ public final class FreePort {
     /** Linux hands out ports from 32,768 on to outgoing connections, other systems from 49,152. */
     static final int LAST = 32_767;
 
-    private static final int TRIES_MAX = 200;
-
     private static final int PORTS = LAST - FIRST + 1;
     private static final int PARTS = 4;
 
@@ -42,7 +40,7 @@ public final class FreePort {
     public static int free(String host) throws IOException {
         InetAddress address = InetAddress.getByName(HostPort.bare(host));
         IOException last = null;
-        for (int i = 0; i < TRIES_MAX; i++) {
+        for (int i = 0; i < PORTS; i++) {
             int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), PORTS);
             try (var socket = new ServerSocket(port, 1, address)) {
                 return socket.getLocalPort();
