@@ -12,7 +12,9 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Reply;
+import io.walrus.scripted.ClosedPort;
 import io.walrus.scripted.ScriptedServer;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -81,7 +83,7 @@ class UndeployHookTest {
     }
 
     @Test
-    void closeCompletesAfterVertxHasDroppedTheNetClient() {
+    void closeCompletesAfterVertxHasDroppedTheNetClient() throws IOException {
         WalrusClient client = clientOfAnEndedVerticle();
         failureOf(client.register("t"));
 
@@ -91,7 +93,7 @@ class UndeployHookTest {
     }
 
     @Test
-    void aRequestIsTriedAfterVertxHasDroppedTheNetClient() {
+    void aRequestIsTriedAfterVertxHasDroppedTheNetClient() throws IOException {
         WalrusClient client = clientOfAnEndedVerticle();
         failureOf(client.register("t"));
 
@@ -101,7 +103,7 @@ class UndeployHookTest {
     }
 
     /** Only a verticle or an open connection keeps a NetClient alive, and this one has neither. */
-    private WalrusClient clientOfAnEndedVerticle() {
+    private WalrusClient clientOfAnEndedVerticle() throws IOException {
         Promise<Context> ended = Promise.promise();
         Deployable owner =
                 context -> {
@@ -115,7 +117,7 @@ class UndeployHookTest {
                         .setConnectRoundsMax(2)
                         // A time-out would hide a hang.
                         .setRequestTimeoutMillis(600_000)
-                        .setAddresses("127.0.0.1:1");
+                        .setAddresses("127.0.0.1:" + ClosedPort.next());
         Promise<WalrusClient> created = Promise.promise();
         await(ended.future())
                 .runOnContext(turn -> created.complete(WalrusClient.create(vertx, options)));

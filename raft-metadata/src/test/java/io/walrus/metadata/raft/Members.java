@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 
 /** A cluster in one process, for tests: real members on real directories and loopback ports. */
 public final class Members implements AutoCloseable {
@@ -103,14 +104,18 @@ public final class Members implements AutoCloseable {
         return List.copyOf(running.values());
     }
 
+    /** The one leader at some moment of this call. */
     RaftMetadata leader() {
-        eventually(() -> all().stream().filter(Members::leads).count() == 1);
-        return all().stream().filter(Members::leads).findFirst().orElseThrow();
+        return polling()
+                .until(
+                        () -> all().stream().filter(Members::leads).toList(),
+                        leaders -> leaders.size() == 1)
+                .get(0);
     }
 
     RaftMetadata follower() {
-        leader();
-        return all().stream().filter(node -> !leads(node)).findFirst().orElseThrow();
+        RaftMetadata leader = leader();
+        return all().stream().filter(node -> node != leader).findFirst().orElseThrow();
     }
 
     static boolean leads(RaftMetadata node) {
@@ -122,10 +127,11 @@ public final class Members implements AutoCloseable {
     }
 
     public static void eventually(Callable<Boolean> condition) {
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(1))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        polling().until(condition);
+    }
+
+    private static ConditionFactory polling() {
+        return Awaitility.await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10));
     }
 
     public static <T> T await(CompletionStage<T> stage) {

@@ -1,12 +1,11 @@
 package io.walrus.metadata.raft;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.MetadataCommand.Placement;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +38,8 @@ final class SlowNetworkTest {
                                                             new CreateTopic(
                                                                     "logs", Placement.single(1))))
                                     .isApplied());
-            assertThat(members.leader().view().topics()).containsOnlyKeys("logs");
+            Members.eventually(
+                    () -> members.leader().view().topics().keySet().equals(Set.of("logs")));
         }
     }
 }
