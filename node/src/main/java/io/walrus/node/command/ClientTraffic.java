@@ -1,6 +1,6 @@
 package io.walrus.node.command;
 
-import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
@@ -27,16 +27,22 @@ final class ClientTraffic {
         this.pause = pause;
     }
 
-    /** Waits until clients are slow; false once the warm-up is no longer wanted. */
-    boolean awaitQuiet(BooleanSupplier isWanted) {
-        while (isWanted.getAsBoolean()) {
+    /**
+     * Waits until clients are slow; false once the warm-up is no longer wanted.
+     *
+     * @param isWanted is given the number of stored entries
+     */
+    boolean awaitQuiet(LongPredicate isWanted) {
+        while (true) {
             long before = seen;
             seen = entries.getAsLong();
+            if (!isWanted.test(seen)) {
+                return false;
+            }
             if (seen - before < BUSY_ENTRIES_PER_PAUSE) {
                 return true;
             }
             pause.run();
         }
-        return false;
     }
 }

@@ -133,10 +133,10 @@ final class WarmUp {
         return clients.awaitQuiet(this::isWanted);
     }
 
-    private boolean isWanted() {
+    private boolean isWanted(long storedEntries) {
         return !isStopped()
                 && Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(timeMax) < 0
-                && realEntries.getAsLong() < BUSY_ENTRIES;
+                && storedEntries < BUSY_ENTRIES;
     }
 
     private boolean isStopped() {
@@ -167,7 +167,9 @@ final class WarmUp {
     private int untilCompiled(WarmUpRequests requests, int roundsMax) throws IOException {
         int rounds = 0;
         boolean isCompiling = true;
-        while (rounds < roundsMax && isWanted() && (isCompiling || rounds < ROUNDS_MIN)) {
+        while (rounds < roundsMax
+                && isWanted(realEntries.getAsLong())
+                && (isCompiling || rounds < ROUNDS_MIN)) {
             long compiledBefore = compilerMillis();
             long began = System.nanoTime();
             requests.round();

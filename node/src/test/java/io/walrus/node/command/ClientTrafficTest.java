@@ -11,19 +11,19 @@ class ClientTrafficTest {
 
     @Test
     void waitsUntilABurstIsOver() {
-        assertThat(withEntries(50, 100, 103).awaitQuiet(() -> true)).isTrue();
+        assertThat(withEntries(50, 100, 103).awaitQuiet(stored -> true)).isTrue();
         assertThat(pauses).isEqualTo(2);
     }
 
     @Test
     void doesNotWaitForASlowClient() {
-        assertThat(withEntries(3).awaitQuiet(() -> true)).isTrue();
+        assertThat(withEntries(3).awaitQuiet(stored -> true)).isTrue();
         assertThat(pauses).isZero();
     }
 
     @Test
     void stopsWaitingWhenTheWarmUpEnds() {
-        assertThat(withEntries(50, 100, 150).awaitQuiet(() -> pauses == 0)).isFalse();
+        assertThat(withEntries(50, 100, 150).awaitQuiet(stored -> pauses == 0)).isFalse();
         assertThat(pauses).isOne();
     }
 
