@@ -22,7 +22,7 @@ import java.util.Deque;
  */
 public final class BufferedFileIo implements FileIo {
 
-    static final int LARGEST_BYTES = 32 << 10;
+    static final int USUAL_BYTES_MAX = 32 << 10;
     private static final int SMALLEST_BYTES = 4 << 10;
     private static final int BUFFERS_PER_FILE = 16;
     private static final int BUFFERS_MAX = 2;
@@ -66,7 +66,7 @@ public final class BufferedFileIo implements FileIo {
         this.copy = copy;
         int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
         // The padding behind the last frame is in it too.
-        this.usualBytes = FrameFormat.padded(Math.min(LARGEST_BYTES, part));
+        this.usualBytes = FrameFormat.padded(Math.min(USUAL_BYTES_MAX, part));
         this.mayEnlarge = copy == BufferCopy.JOURNAL && sizeBytes >= ENLARGED_FROM_FILE_BYTES;
     }
 

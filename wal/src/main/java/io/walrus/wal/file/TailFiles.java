@@ -19,7 +19,7 @@ import java.util.List;
 public final class TailFiles {
 
     private static final int SLOTS_MAX = 1024;
-    private static final int SLOT_BYTES = TailHeader.BYTES + BufferedFileIo.LARGEST_BYTES;
+    private static final int SLOT_BYTES = TailHeader.BYTES + BufferedFileIo.USUAL_BYTES_MAX;
 
     private final Disk disk;
     private final Path dir;
