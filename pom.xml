@@ -78,6 +78,11 @@
     <maven-compiler.version>3.14.0</maven-compiler.version>
     <maven-surefire.version>3.5.4</maven-surefire.version>
 
+    <!-- The last Error Prone that runs on Java 17. It also runs on 25. -->
+    <errorprone.version>2.42.0</errorprone.version>
+    <nullaway.version>0.14.3</nullaway.version>
+    <!-- The benchmarks compile only with the profile "bench", so they are linted only with it. -->
+    <lint.excludes>*/src/bench/**</lint.excludes>
     <googleJavaFormat.version>1.28.0</googleJavaFormat.version>
     <!-- Enough for two cores, since half of the tests wait: for disks, leases and time-outs. -->
     <surefire.forks>3</surefire.forks>
@@ -319,6 +324,12 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- @Nullable, for the compiler and the linter. Nothing needs it at run time. -->
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -569,6 +580,77 @@
         <walrus.thorough>true</walrus.thorough>
         <walrus.compiler>-XX:+TieredCompilation</walrus.compiler>
       </properties>
+    </profile>
+    <profile>
+      <!--
+        Error Prone and NullAway on every source file that .mvn/lint-exempt.txt does not list. These files are compiled a
+        second time, against the classes of the normal build. Ant runs the compiler because it can read such a list.
+      -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <dependencies>
+              <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${errorprone.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>lint</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <property name="root" location="${maven.multiModuleProjectDirectory}" />
+                    <property name="module" location="${project.basedir}" basedir="${root}" relative="true" />
+                    <property name="classes" location="${project.build.directory}/lint-classes" />
+                    <delete dir="${classes}" quiet="true" />
+                    <touch file="${classes}/findings.txt" mkdirs="true" verbose="false" />
+                    <javac srcdir="${root}" sourcepath="" destdir="${classes}" classpathref="maven.test.classpath"
+                           includes="${module}/src/*/java/**/*.java" excludes="${lint.excludes}"
+                           excludesfile="${root}/.mvn/lint-exempt.txt" release="${maven.compiler.release}"
+                           encoding="UTF-8" debug="true" includeantruntime="false" createMissingPackageInfoClass="false"
+                           failonerror="false" errorProperty="failed">
+                      <!-- Any output fails the build. With -Werror, only the first file with findings would be reported. -->
+                      <compilerarg value="-Xstdout" />
+                      <compilerarg file="${classes}/findings.txt" />
+                      <compilerarg line="-Xmaxerrs 1000 -Xmaxwarns 1000 -proc:none" />
+                      <compilerarg line="-XDcompilePolicy=simple --should-stop=ifError=FLOW" />
+                      <compilerarg value="-processorpath" />
+                      <compilerarg pathref="maven.plugin.classpath" />
+                      <!-- The checks that are off ask for Guava or for Error Prone's own annotations. -->
+                      <compilerarg value="-Xplugin:ErrorProne
+                          -Xep:AnnotateFormatMethod:OFF
+                          -Xep:DoNotCallSuggester:OFF
+                          -Xep:ImmutableEnumChecker:OFF
+                          -Xep:InlineMeSuggester:OFF
+                          -Xep:StringSplitter:OFF
+                          -XepOpt:NullAway:AnnotatedPackages=io.walrus
+                          -XepOpt:NullAway:HandleTestAssertionLibraries=true
+                          -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.junit.jupiter.api.io.TempDir" />
+                    </javac>
+                    <loadfile property="findings" srcFile="${classes}/findings.txt" quiet="true" />
+                    <fail if="findings" message="lint findings:${line.separator}${findings}" />
+                    <fail if="failed" message="The linter could not compile the sources." />
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Jazzer, guided by coverage, on every @Fuzzed method: node/docs/testing.md. -->

@@ -99,6 +99,7 @@
       <id>bench</id>
       <properties>
         <bench>help</bench>
+        <lint.excludes />
         <!-- The dependency rules are for what ships; the peers bring what they need. -->
         <enforcer.skip>true</enforcer.skip>
         <rocksdb.version>10.10.1</rocksdb.version>

@@ -14,6 +14,7 @@ module io.walrus.client {
     requires static org.jline;
     requires static ascii.table;
     requires static me.tongfei.progressbar;
+    requires static org.jspecify;
 
     exports io.walrus.cli;
     exports io.walrus.client;

@@ -4,6 +4,7 @@ module io.walrus.wal {
     requires static io.netty.transport;
     requires static io.netty.transport.classes.io_uring;
     requires static io.netty.transport.unix.common;
+    requires static org.jspecify;
 
     exports io.walrus.wal;
     exports io.walrus.wal.tool;

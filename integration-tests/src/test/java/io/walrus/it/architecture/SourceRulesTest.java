@@ -18,6 +18,7 @@ class SourceRulesTest {
     private static final List<String> MODULES =
             List.of("wal", "raft-metadata", "client-sdk", "node", "integration-tests");
     private static final int CLASS_LINES_MAX = 600;
+    private static final int LINT_EXEMPT_FILES_MAX = 1371;
 
     /** Packages and classes that may print to the terminal. */
     private static final Pattern MAY_PRINT =
@@ -118,6 +119,15 @@ class SourceRulesTest {
                             "target",
                             "data");
         }
+    }
+
+    @Test
+    void lintExemptionListDoesNotGrow() throws IOException {
+        assertThat(Files.readAllLines(ROOT.resolve(".mvn/lint-exempt.txt")))
+                .filteredOn(line -> !line.startsWith("#"))
+                .size()
+                .as("files that are exempt from lint; fix the findings in a new file instead")
+                .isLessThanOrEqualTo(LINT_EXEMPT_FILES_MAX);
     }
 
     private interface Rule {
