@@ -41,6 +41,11 @@ public sealed interface Command extends Request {
         return 0;
     }
 
+    /** This request without the prefix of {@link Pinned}. */
+    default Command unpinned() {
+        return this;
+    }
+
     /** Every command that speaks of one topic, and can be routed by it. */
     sealed interface OnTopic extends Command {
         /** The topic's name, checked. */
@@ -49,6 +54,60 @@ public sealed interface Command extends Request {
 
     /** Every command about a group of a topic: see {@link GroupCommand}. */
     non-sealed interface OnGroup extends OnTopic {}
+
+    /**
+     * A request that is valid for one incarnation of its topic and group only: {@code FOR <topicId>
+     * <groupId> <request>}. If either was deleted, the answer is {@code NO_TOPIC} or {@code
+     * NO_GROUP}, even if another one has the same name by now. The prefix is not a verb: {@link
+     * #verb()} is that of the request, and so is the reply.
+     *
+     * @param topicId the {@code topic_id} that STATE returned; 0 for any
+     * @param groupId the {@code group_id} that GROUP returned; 0 for any
+     * @param request any request about a topic, except an append, REGISTER and STATE
+     */
+    record Pinned(long topicId, long groupId, OnTopic request) implements OnTopic {
+        static final String PREFIX = "FOR";
+        static final String USAGE = "FOR <topicId> <groupId> <request>";
+
+        public Pinned {
+            if (topicId < 0 || groupId < 0) {
+                throw new IllegalArgumentException(
+                        "ids must be at least 0, got %d and %d".formatted(topicId, groupId));
+            }
+            if (request instanceof Pinned
+                    || request instanceof Register
+                    || request instanceof State
+                    || request.verb().group() == Verb.Group.APPEND) {
+                throw new IllegalArgumentException(
+                        request.verb() + " cannot be sent with this prefix");
+            }
+        }
+
+        @Override
+        public Verb verb() {
+            return request.verb();
+        }
+
+        @Override
+        public String topic() {
+            return request.topic();
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return request.entries();
+        }
+
+        @Override
+        public int waitMillis() {
+            return request.waitMillis();
+        }
+
+        @Override
+        public OnTopic unpinned() {
+            return request;
+        }
+    }
 
     /** Creates the topic, or finds that it exists; {@code OK} both times. */
     record Register(String topic) implements OnTopic {

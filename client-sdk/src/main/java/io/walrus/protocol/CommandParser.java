@@ -22,7 +22,7 @@ public final class CommandParser {
         Verb verb = VerbIndex.ofKey(verbKey(bytes, start, end));
         Words words = new Words(bytes, start, end);
         if (verb == null) {
-            return noCommand(words);
+            return words.is(Command.Pinned.PREFIX) ? pinned(bytes, words) : noCommand(words);
         }
         try {
             return verb.read(new Arguments(verb, words, names));
@@ -32,6 +32,33 @@ public final class CommandParser {
             return new CommandRefused(
                     ErrorCode.BAD_REQUEST, outOfRange.getMessage() + "; usage: " + verb.usage());
         }
+    }
+
+    private Request pinned(Buffer bytes, Words words) {
+        long topicId = words.next() ? words.number() : Words.NOT_A_NUMBER;
+        long groupId = words.next() ? words.number() : Words.NOT_A_NUMBER;
+        if (topicId < 0
+                || groupId < 0
+                || !words.next()
+                || words.start() == words.end()
+                || words.is(Command.Pinned.PREFIX)) {
+            return badPrefix("expected two decimal ids and a request");
+        }
+        Request request = parse(bytes, words.start(), words.end());
+        if (request instanceof Command.OnTopic onTopic) {
+            try {
+                return new Command.Pinned(topicId, groupId, onTopic);
+            } catch (IllegalArgumentException refused) {
+                return badPrefix(refused.getMessage());
+            }
+        }
+        return request instanceof Command other
+                ? badPrefix(other.verb() + " does not name a topic")
+                : request;
+    }
+
+    private static CommandRefused badPrefix(String what) {
+        return new CommandRefused(ErrorCode.BAD_REQUEST, what + "; usage: " + Command.Pinned.USAGE);
     }
 
     private static long verbKey(Buffer bytes, int start, int end) {

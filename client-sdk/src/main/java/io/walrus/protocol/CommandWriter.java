@@ -18,11 +18,16 @@ public final class CommandWriter {
     /** Appends the command's frame to {@code out}; payload bytes are copied. */
     public static void append(Buffer out, Command command) {
         int at = out.length();
-        out.appendIntLE(0).appendBytes(command.verb().ascii());
+        out.appendIntLE(0);
+        if (command instanceof Command.Pinned pinned) {
+            out.appendString(
+                    Command.Pinned.PREFIX + " " + pinned.topicId() + " " + pinned.groupId() + " ");
+        }
+        out.appendBytes(command.verb().ascii());
         if (command instanceof Command.OnTopic onTopic) {
             out.appendByte((byte) ' ').appendString(onTopic.topic());
         }
-        command.verb().write(command, out);
+        command.verb().write(command.unpinned(), out);
         out.setIntLE(at, out.length() - at - FrameParser.LENGTH_BYTES);
     }
 
@@ -47,7 +52,7 @@ public final class CommandWriter {
         if (command instanceof Command.Auth auth) {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
         }
-        if (command instanceof GroupCommand.OfReceipts some) {
+        if (command.unpinned() instanceof GroupCommand.OfReceipts some) {
             return SMALL_BODY_BYTES_MAX + some.receipts().size() * (long) Receipt.BYTES_MAX;
         }
         return SMALL_BODY_BYTES_MAX;

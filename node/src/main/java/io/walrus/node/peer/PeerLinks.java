@@ -52,7 +52,7 @@ public final class PeerLinks {
     /** Sends a request that the other node answers itself or refuses; always completes. */
     public Future<Reply> ask(NodeMetadata node, Command.OnTopic command) {
         forwardedQuestions.increment();
-        return pool.client(node, command.topic()).send(command).otherwise(PeerLinks::failed);
+        return send(pool.client(node, command.topic()), command).otherwise(PeerLinks::failed);
     }
 
     /**
@@ -70,8 +70,7 @@ public final class PeerLinks {
         boolean isTrial = breaker.isLate();
         forwardedQuestions.increment();
         Future<Reply> answer =
-                pool.client(node, command.topic())
-                        .send(command)
+                send(pool.client(node, command.topic()), command)
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
         return isTrial
@@ -135,7 +134,19 @@ public final class PeerLinks {
 
     /** Asks for what a replica has, or has it copied; no entries wait behind that. Likewise. */
     public Future<Reply> askReplica(NodeMetadata node, Command.OnTopic command) {
-        return pool.forReplicas(node, command.topic(), false).send(command);
+        return send(pool.forReplicas(node, command.topic(), false), command);
+    }
+
+    /** A node of an earlier release does not know the prefix, and gets the request without it. */
+    private static Future<Reply> send(WalrusClient client, Command.OnTopic command) {
+        return client.send(command)
+                .compose(
+                        reply ->
+                                command instanceof Command.Pinned
+                                                && reply instanceof Reply.Err err
+                                                && err.code() == ErrorCode.NO_COMMAND
+                                        ? client.send(command.unpinned())
+                                        : Future.succeededFuture(reply));
     }
 
     /**

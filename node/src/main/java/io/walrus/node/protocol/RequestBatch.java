@@ -73,11 +73,15 @@ final class RequestBatch {
 
     /** Such a READ starts when its WAIT is over, so that a consumer needs one round trip. */
     private static boolean readsWhatIsAwaited(Request before, Request request) {
-        return before instanceof Command.Wait wait
-                && request instanceof Command.Read read
+        return unpinned(before) instanceof Command.Wait wait
+                && unpinned(request) instanceof Command.Read read
                 && wait.topic().equals(read.topic())
                 && wait.segment() == read.segment()
                 && wait.offset() == read.offset();
+    }
+
+    private static Request unpinned(Request request) {
+        return request instanceof Command command ? command.unpinned() : request;
     }
 
     /** Whether batches of that group may run together. */
@@ -91,7 +95,7 @@ final class RequestBatch {
     boolean hasShortReplies() {
         return switch (group) {
             case APPEND, REPLICATE, CREATE, CHANGE -> true;
-            case READ_ONLY -> size() == 1 && requests.get(0) instanceof Command.Wait;
+            case READ_ONLY -> size() == 1 && unpinned(requests.get(0)) instanceof Command.Wait;
             case SHARED_CURSOR, WORK -> false;
         };
     }

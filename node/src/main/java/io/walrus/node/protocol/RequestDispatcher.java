@@ -133,7 +133,7 @@ final class RequestDispatcher {
                         new Reply.Err(
                                 ErrorCode.FORBIDDEN,
                                 command.verb() + " is sent by the nodes of the cluster only"))
-                : gate.refusal(command);
+                : gate.refusal(command.unpinned());
     }
 
     /** Reading does no harm, and helps to find out what happened. */

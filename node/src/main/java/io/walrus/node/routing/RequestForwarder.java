@@ -161,13 +161,13 @@ final class RequestForwarder {
                                     : "nodes " + holders + " can answer it"));
             return;
         }
-        peers.askBriefly(node.get(), request.command())
+        peers.askBriefly(node.get(), request.toForward())
                 .onSuccess(
                         reply -> {
                             if (reply instanceof Reply.Err err && isOfOneNode(err.code())) {
                                 toFirst(request, holders.subList(1, holders.size()));
                             } else {
-                                answer(request, reply);
+                                relay(request, reply);
                             }
                         });
     }
@@ -195,7 +195,21 @@ final class RequestForwarder {
                     new Reply.Err(ErrorCode.NO_LEADER, "node " + nodeId + " can answer it"));
             return;
         }
-        peers.ask(node.get(), request.command()).onSuccess(reply -> answer(request, reply));
+        peers.ask(node.get(), request.toForward()).onSuccess(reply -> relay(request, reply));
+    }
+
+    /**
+     * Passes on another node's reply. If the topic is gone there, this node's view is outdated and
+     * the name may belong to a new topic, so the request waits for a newer view.
+     */
+    private void relay(RoutedRequest request, Reply reply) {
+        if (reply instanceof Reply.Err err
+                && err.code() == ErrorCode.NO_TOPIC
+                && hasTime(request)) {
+            waiting.add(request);
+        } else {
+            answer(request, reply);
+        }
     }
 
     /** Replies with the outcome, or with the error if it failed. */

@@ -1,5 +1,7 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -13,8 +15,10 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -208,17 +212,65 @@ final class RequestHandlers {
 
     void run(RoutedRequest request) {
         Command.OnTopic command = request.command();
-        Optional<TopicMetadata> topic = metadata.view().topic(command.topic());
+        ClusterMetadata view = metadata.view();
+        Optional<TopicMetadata> topic = view.topic(command.topic());
         if (request.isAbandoned()) {
             request.answer().accept(Reply.empty());
         } else if (command instanceof Command.Register) {
             changes.register(command.topic(), to(request));
         } else if (topic.isEmpty()) {
             request.answer().accept(Reply.Err.unknownTopic(command.topic()));
+        } else if (Math.max(request.pin().topicId(), request.pin().groupId()) > view.version()) {
+            runAfterCatchingUp(request);
+        } else if (request.pin().topicId() != 0 && request.pin().topicId() != topic.get().id()) {
+            request.answer().accept(deletedTopic(request));
+        } else if (isForDeletedGroup(topic.get(), request)) {
+            request.answer().accept(deletedGroup(request));
         } else {
             steps.getOrDefault(command.getClass(), RequestHandlers::refuse)
-                    .take(topic.get(), command, request);
+                    .take(topic.get(), command, request.forTopic(topic.get().id()));
         }
+    }
+
+    /** An id is the version of the metadata that created its topic, so this node is behind. */
+    private void runAfterCatchingUp(RoutedRequest request) {
+        metadata.catchUp()
+                .thenAccept(
+                        isUpToDate -> {
+                            long version = metadata.view().version();
+                            if (!isUpToDate) {
+                                forwarder.answer(request, Refusals.unreachable());
+                            } else if (request.pin().topicId() > version) {
+                                request.answer().accept(deletedTopic(request));
+                            } else if (request.pin().groupId() > version) {
+                                request.answer().accept(deletedGroup(request));
+                            } else {
+                                run(request);
+                            }
+                        });
+    }
+
+    private boolean isForDeletedGroup(TopicMetadata topic, RoutedRequest request) {
+        return request.pin().groupId() != 0
+                && request.command() instanceof GroupCommand command
+                && !new StoredTopic(
+                                new GroupTopic(topic.id(), command.group()).name(),
+                                request.pin().groupId())
+                        .isIn(metadata.view());
+    }
+
+    private static Reply deletedTopic(RoutedRequest request) {
+        return new Reply.Err(
+                ErrorCode.NO_TOPIC,
+                "unknown topic %s with id %d: it was deleted, and the name now belongs to another topic"
+                        .formatted(request.command().topic(), request.pin().topicId()));
+    }
+
+    private static Reply deletedGroup(RoutedRequest request) {
+        return new Reply.Err(
+                ErrorCode.NO_GROUP,
+                "topic %s has no group with id %d: it was deleted"
+                        .formatted(request.command().topic(), request.pin().groupId()));
     }
 
     private static void refuse(

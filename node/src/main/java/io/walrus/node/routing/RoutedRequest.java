@@ -10,6 +10,8 @@ import java.util.function.Consumer;
 /**
  * A request other than an append.
  *
+ * @param command the request without its prefix
+ * @param pin the incarnations that its sender means
  * @param isForwarded another node forwarded it: it is answered or refused at once, never forwarded
  *     again
  * @param deadlineNanos until when it may wait for a node that can answer
@@ -17,20 +19,59 @@ import java.util.function.Consumer;
  */
 record RoutedRequest(
         Command.OnTopic command,
+        Pin pin,
         boolean isForwarded,
         long deadlineNanos,
         BooleanSupplier isConnected,
         Consumer<Reply> answer) {
 
+    /**
+     * The topic and group that a request is for; 0 stands for whichever has that name.
+     *
+     * @param foundTopicId the topic that this node found under the name, and names when it forwards
+     *     the request
+     */
+    record Pin(long topicId, long groupId, long foundTopicId) {}
+
+    /** Takes a request as it was received, with or without a prefix. */
+    RoutedRequest(
+            Command.OnTopic sent,
+            boolean isForwarded,
+            long deadlineNanos,
+            BooleanSupplier isConnected,
+            Consumer<Reply> answer) {
+        this(
+                (Command.OnTopic) sent.unpinned(),
+                sent instanceof Command.Pinned pinned
+                        ? new Pin(pinned.topicId(), pinned.groupId(), 0)
+                        : new Pin(0, 0, 0),
+                isForwarded,
+                deadlineNanos,
+                isConnected,
+                answer);
+    }
+
+    /** The same request after this node has found its topic. */
+    RoutedRequest forTopic(long topicId) {
+        var found = new Pin(pin.topicId(), pin.groupId(), topicId);
+        return new RoutedRequest(command, found, isForwarded, deadlineNanos, isConnected, answer);
+    }
+
+    /** The request as it is sent to another node, which must not apply it to a later topic. */
+    Command.OnTopic toForward() {
+        return new Command.Pinned(pin.foundTopicId(), pin.groupId(), command);
+    }
+
     /** The same question in other words, with an answer of its own, that waits for no leader. */
     RoutedRequest atOnce(Command.OnTopic other, Consumer<Reply> otherAnswer, long nowNanos) {
-        return new RoutedRequest(other, isForwarded, nowNanos, isConnected, otherAnswer);
+        return new RoutedRequest(other, pin, isForwarded, nowNanos, isConnected, otherAnswer);
     }
 
     /** The same request, with something to do behind its reply. */
     RoutedRequest andThen(Runnable after) {
         return new RoutedRequest(
                 command,
+                pin,
                 isForwarded,
                 deadlineNanos,
                 isConnected,
@@ -47,6 +88,7 @@ record RoutedRequest(
     RoutedRequest perhapsDone() {
         return new RoutedRequest(
                 command,
+                pin,
                 isForwarded,
                 deadlineNanos,
                 isConnected,
