@@ -16,6 +16,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -45,6 +46,9 @@ public final class Groups {
         void register(String topic, Consumer<Reply> answer);
 
         CompletionStage<Void> rollOver(SegmentId segment);
+
+        /** Whether this node holds the lease of an open segment at this moment. */
+        boolean leads(StoredSegment own);
 
         EntrySource entries(StoredTopic topic);
 

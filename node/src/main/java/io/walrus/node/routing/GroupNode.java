@@ -14,7 +14,9 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.WriteGate;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
@@ -29,18 +31,21 @@ final class GroupNode implements Groups.Node {
     private final Rollover rollover;
     private final SharedCursors cursors;
     private final SegmentReader reads;
+    private final WriteGate gate;
 
     GroupNode(
             Router router,
             MetadataService metadata,
             Rollover rollover,
             SharedCursors cursors,
-            SegmentReader reads) {
+            SegmentReader reads,
+            WriteGate gate) {
         this.router = router;
         this.metadata = metadata;
         this.rollover = rollover;
         this.cursors = cursors;
         this.reads = reads;
+        this.gate = gate;
     }
 
     @Override
@@ -56,6 +61,13 @@ final class GroupNode implements Groups.Node {
     @Override
     public CompletionStage<Void> rollOver(SegmentId segment) {
         return rollover.start(segment);
+    }
+
+    @Override
+    public boolean leads(StoredSegment own) {
+        return own.knownIn(metadata.view())
+                .filter(segment -> gate.mayWrite(own.id(), segment.epoch()))
+                .isPresent();
     }
 
     /**

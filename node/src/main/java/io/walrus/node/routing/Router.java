@@ -118,7 +118,7 @@ public final class Router {
                 new Groups(
                         self,
                         metadata,
-                        new GroupNode(this, metadata, rollover, cursors, reads),
+                        new GroupNode(this, metadata, rollover, cursors, reads, gate),
                         System::currentTimeMillis);
         store.whenDamaged(this::onDamage);
         store.agreedCount(this::countOf);
