@@ -1,0 +1,91 @@
+package io.walrus.metadata;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/**
+ * The boots that a data directory has been through, which tell it apart from an old copy of itself.
+ *
+ * <p>Boot numbers grow by a random step. A restored copy therefore takes other numbers than the
+ * original did, and its history lacks the boots that the original had after the copy was made.
+ *
+ * @param confirmed the latest boot that this directory saw registered, or 0 for a new store; every
+ *     boot up to this one counts as part of the history
+ * @param unconfirmed the boots since then in ascending order, which other members may have seen
+ */
+public record BootHistory(long confirmed, List<Long> unconfirmed) {
+
+    /** The history of a store that has never been started. */
+    public static final BootHistory NONE = upTo(0);
+
+    /** The whole history must fit into the handshake between two members. */
+    static final int UNCONFIRMED_MAX = 100;
+
+    /** Random steps use half of each range; the rest is for a billion starts with a step of 1. */
+    private static final long RANDOM_RANGE = 1L << 30;
+
+    private static final int STEPS_IN_RANGE_BITS = 15;
+
+    public BootHistory {
+        unconfirmed = List.copyOf(unconfirmed);
+    }
+
+    /** The history of a directory of which only the latest boot is known. */
+    public static BootHistory upTo(long boot) {
+        return new BootHistory(boot, List.of());
+    }
+
+    /** Returns the latest boot. */
+    public long current() {
+        return unconfirmed.isEmpty() ? confirmed : unconfirmed.get(unconfirmed.size() - 1);
+    }
+
+    /** Returns the history after one more start. It must be durable before the boot is used. */
+    public BootHistory booted(RandomGenerator random) {
+        List<Long> boots = new ArrayList<>(unconfirmed);
+        boots.add(bootAfter(current(), random));
+        if (boots.size() > UNCONFIRMED_MAX) {
+            // A member that went down saw one of the first, and one that is up sees the last.
+            boots.remove(UNCONFIRMED_MAX / 2);
+        }
+        return new BootHistory(confirmed, boots);
+    }
+
+    /** Returns the history once the cluster has registered the current boot. */
+    public BootHistory registered() {
+        return upTo(current());
+    }
+
+    /** Returns whether this directory has been through that boot of its store. */
+    public boolean includes(long boot) {
+        return boot <= confirmed || unconfirmed.contains(boot);
+    }
+
+    /**
+     * Returns whether a directory with this history and that store id continues the run that the
+     * cluster has registered. If it has the same store id and does not, it is an old copy.
+     */
+    public boolean descendsFrom(NodeMetadata registered, String storeId) {
+        return registered.storeId().equals(storeId) && includes(registered.boot());
+    }
+
+    /**
+     * Both halves of the number grow on their own, by up to 15 random bits each. The lower half
+     * must stay a positive int, because every release numbers its proposals from {@code boot <<
+     * 32}. The first boot is 1, since the store id is random already.
+     */
+    private static long bootAfter(long boot, RandomGenerator random) {
+        if (boot == 0) {
+            return 1;
+        }
+        long upper = boot >>> 32;
+        long lower = boot & 0xFFFF_FFFFL;
+        return ((upper + step(upper, random)) << 32) + lower + 1 + step(lower, random);
+    }
+
+    /** Steps shrink with the room that is left, so that a restart loop cannot use it up. */
+    private static long step(long half, RandomGenerator random) {
+        return random.nextLong(Math.max(1, (RANDOM_RANGE - half) >> STEPS_IN_RANGE_BITS));
+    }
+}
