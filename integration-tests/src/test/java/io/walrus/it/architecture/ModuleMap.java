@@ -49,26 +49,27 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : text node.group node.storage metadata metadata.raft wal
+            node.observe            : node.task text node.group node.storage metadata metadata.raft wal
             node.console            : node.observe protocol
             node.options            : text
             node.access             : protocol text
+            node.task               :
             node.tls                : text
-            node.storage            : wal metadata metadata.lease
-            node.peer               : text protocol client metadata
-            node.append             : node.storage node.peer metadata metadata.lease protocol
-            node.segment            : node.storage metadata metadata.lease wal protocol
-            node.replica            : node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.cursor             : node.replica node.segment node.storage node.peer metadata metadata.lease protocol
-            node.group              : node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
-            node.retention          : node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol
+            node.storage            : node.task wal metadata metadata.lease
+            node.peer               : node.task text protocol client metadata
+            node.append             : node.task node.storage node.peer metadata metadata.lease protocol
+            node.segment            : node.task node.storage metadata metadata.lease wal protocol
+            node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
+            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol
+            node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
+            node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol
             node.protocol           : node.access node.routing node.append node.storage node.observe node.peer metadata protocol
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
             node.logging            :
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage
-            node                    : node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
+            node                    : node.task node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
             node.command            : node node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client
