@@ -260,7 +260,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                 case ONLY_COPY ->
                         new Reply.Err(
                                 ErrorCode.ONLY_COPY,
-                                ("node %d holds the only copy of %s; start it to read them, or"
+                                ("node %d holds the only copy of %s, or may have acknowledged entries in them that the other nodes lack; start it to read them, or"
                                                 + " REMOVE %d force gives them up")
                                         .formatted(node, refused.found(), node));
                 default -> new Reply.Err(ErrorCode.NO_LEADER, refused.message());

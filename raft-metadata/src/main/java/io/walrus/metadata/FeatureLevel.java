@@ -17,6 +17,7 @@ package io.walrus.metadata;
  * <tr><td>3</td><td>segments with replicas on several nodes</td></tr>
  * <tr><td>4</td><td>topics that keep a part of their segments only; groups, whose state is in a
  * topic that every member can lead: {@link GroupTopic}</td></tr>
+ * <tr><td>5</td><td>a store takes back a sealed segment that no member has: {@link MetadataCommand.RestoreSegment}</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -32,8 +33,11 @@ public final class FeatureLevel {
     /** Groups that share the entries of a topic. */
     public static final int GROUPS = 4;
 
+    /** Lost segments that are restored from a copy. */
+    public static final int RESTORE = 5;
+
     /** What this release understands. */
-    public static final int NEWEST = 4;
+    public static final int NEWEST = 5;
 
     private FeatureLevel() {}
 }

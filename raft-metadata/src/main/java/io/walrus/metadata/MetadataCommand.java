@@ -414,6 +414,28 @@ public sealed interface MetadataCommand {
     }
 
     /**
+     * A store has found all entries of a sealed segment in its log, as after a restore from a
+     * backup. Unlike {@link ChangeReplica}, it needs no other store that has them.
+     */
+    record RestoreSegment(SegmentId segment, long topicId, Replica replica)
+            implements MetadataCommand {
+        public RestoreSegment {
+            Objects.requireNonNull(segment, "segment");
+            Objects.requireNonNull(replica, "replica");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(segment.topic());
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.RESTORE;
+        }
+    }
+
+    /**
      * Sets how much is kept; nothing is removed by that alone.
      *
      * @param topic the topic, or empty for all topics that say nothing themselves

@@ -277,7 +277,19 @@ final class SegmentCommands {
                                         state.node(gone.node())));
     }
 
+    static Transition restore(ClusterMetadata state, MetadataCommand.RestoreSegment command) {
+        return changeReplica(
+                state,
+                new ChangeReplica(command.segment(), command.topicId(), command.replica(), true),
+                true);
+    }
+
     static Transition changeReplica(ClusterMetadata state, ChangeReplica command) {
+        return changeReplica(state, command, false);
+    }
+
+    private static Transition changeReplica(
+            ClusterMetadata state, ChangeReplica command, boolean mayBeOnlyCopy) {
         TopicMetadata topic = state.topics().get(command.segment().topic());
         SegmentMetadata segment = state.segment(command.segment()).orElse(null);
         if (segment == null || topic.id() != command.topicId()) {
@@ -300,7 +312,7 @@ final class SegmentCommands {
                         segment.copies().stream()
                                 .filter(held -> held.isIn(state) && held.node() != replica.node())
                                 .toList());
-        if (holders.isEmpty()) {
+        if (holders.isEmpty() && !mayBeOnlyCopy) {
             return Commands.refused(
                     state, RefusalCode.ONLY_COPY, "that others have " + segment, replica);
         }

@@ -1,5 +1,6 @@
 package io.walrus.metadata;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -129,16 +130,29 @@ public record SegmentMetadata(
     }
 
     /**
-     * Whether it may have entries, and too few of the stores that took them are left to tell which:
-     * their nodes have left, or came back with an empty directory. The leader's store is enough: no
-     * entry is acknowledged that it does not have.
+     * Whether it may have entries that cannot be read: no store has it any more, or too few are
+     * left to find all acknowledged entries of a segment that is not sealed. If the operator has
+     * removed the missing nodes by force, the segment is not lost, but sealed with what the others
+     * hold.
      */
     public boolean isLost(ClusterMetadata view) {
-        if (state == SegmentState.OPEN && isHeldBy(leaderNode, view)) {
+        List<Integer> holders = holders(view);
+        if (isSealedEmpty() || isWholeAt(holders)) {
             return false;
         }
-        boolean isOneEnough = state == SegmentState.SEALED || isHeldBy(leaderNode, view);
-        return !isSealedEmpty() && holders(view).size() < (isOneEnough ? 1 : answersNeeded());
+        return holders.isEmpty()
+                || replicas.stream()
+                        .anyMatch(node -> !holders.contains(node) && view.node(node).isPresent());
+    }
+
+    /**
+     * Whether these replicas together have every acknowledged entry. The leader's store is enough,
+     * because no entry is acknowledged without it.
+     */
+    public boolean isWholeAt(Collection<Integer> holders) {
+        return state == SegmentState.SEALED
+                ? !holders.isEmpty()
+                : holders.contains(leaderNode) || holders.size() >= answersNeeded();
     }
 
     /** Whether it is known to have no entry, for ever: nobody needs to be asked for them. */
@@ -153,11 +167,11 @@ public record SegmentMetadata(
                 && replicas.stream().allMatch(replica -> replica == nodeId);
     }
 
-    /** Whether no other member's store has its entries, as far as the view tells. */
+    /** Whether it may have acknowledged entries that no other member's store has. */
     boolean isOnlyAt(int nodeId, String storeId, ClusterMetadata view) {
         return isAt(nodeId, storeId)
                 && !isSealedEmpty()
-                && holders(view).stream().allMatch(holder -> holder == nodeId);
+                && !isWholeAt(holders(view).stream().filter(holder -> holder != nodeId).toList());
     }
 
     SegmentMetadata sealing(long newEpoch) {

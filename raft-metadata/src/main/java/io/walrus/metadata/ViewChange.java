@@ -1,8 +1,10 @@
 package io.walrus.metadata;
 
+import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The newest state, and where it may differ from the one that was told before: with many topics,
@@ -16,7 +18,8 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
 
     public ViewChange {
         Objects.requireNonNull(view, "view");
-        topics = topics.map(Set::copyOf);
+        // Sorted, so that listeners see the topics in the same order in every run.
+        topics = topics.map(names -> Collections.unmodifiableSet(new TreeSet<>(names)));
     }
 
     /** A change of whatever it be. */

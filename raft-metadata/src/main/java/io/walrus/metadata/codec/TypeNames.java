@@ -43,6 +43,7 @@ final class TypeNames {
         @JsonSubTypes.Type(value = MetadataCommand.ChangeReplica.class, name = "change-replica"),
         @JsonSubTypes.Type(value = MetadataCommand.SetRetention.class, name = "set-retention"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveSegments.class, name = "remove-segments"),
+        @JsonSubTypes.Type(value = MetadataCommand.RestoreSegment.class, name = "restore-segment"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier")
     })
     interface OfCommands {}

@@ -1,21 +1,13 @@
 package io.walrus.metadata.raft.lease;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
-import io.walrus.metadata.MetadataCommand.ExpelNode;
-import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
-import io.walrus.metadata.ProposalId;
-import io.walrus.metadata.RefusalCode;
-import io.walrus.metadata.ReplicaPlacement;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseTable;
 import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Takeovers;
 import io.walrus.metadata.raft.replication.FeatureGate;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.MetadataStateMachine;
@@ -25,15 +17,10 @@ import io.walrus.metadata.raft.replication.SingleThreadExecutor;
 import io.walrus.metadata.raft.replication.StateHashes;
 import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -41,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * What the metadata leader does beside replicating: it grants leases, and takes segments away from
@@ -56,7 +42,6 @@ import java.util.function.Predicate;
 public final class LeaseGranter {
     private static final System.Logger LOG = System.getLogger(LeaseGranter.class.getName());
     private static final long CONFIRM_NANOS_MAX = 1_000_000_000L;
-    private static final int SEALS_AT_ONCE = 64;
 
     /** Long enough for all that a dead process had sent to be read on a busy machine. */
     private static final long TOGETHER_NANOS_MAX = 3_000_000_000L;
@@ -75,16 +60,14 @@ public final class LeaseGranter {
     private final TreeMap<Integer, Long> lastIndexByNode = new TreeMap<>();
     private final Map<Integer, Long> heardNanos = new HashMap<>();
     private final Map<String, Long> claimedNanos = new HashMap<>();
-    private final Set<SegmentId> sealing = new HashSet<>();
+    private final Takeovers takeovers;
 
-    private final SilentNodes silent = new SilentNodes();
-    private final Map<ProposalId, Integer> fencedFor = new HashMap<>();
     private List<Waiting> waiting = new ArrayList<>();
     private long servedTerm = -1;
     private long confirmation;
     private boolean confirming;
     private boolean spreading;
-    private SortedMap<Integer, NodeMetadata> nodesWithoutLoss;
+
     private long confirmingSinceNanos;
 
     /** A heartbeat that waits for the majority's confirmation. */
@@ -116,7 +99,8 @@ public final class LeaseGranter {
         this.executor = executor;
         this.leases = new LeaseTable(terms, clock.getAsLong());
         this.proposeSeal = proposeSeal;
-        published.onChange(change -> executor.execute(() -> silent.onChange(change)));
+        this.takeovers = new Takeovers(leases, this::seal);
+        published.onChange(change -> executor.execute(() -> takeovers.onChange(change)));
     }
 
     /** A heartbeat that came in at that time of this node's clock; the answer may come later. */
@@ -149,8 +133,7 @@ public final class LeaseGranter {
     public void tick() {
         if (!leads()) {
             lastIndexByNode.clear();
-            sealing.clear();
-            silent.forget();
+            takeovers.endTerm();
             List<Waiting> dropped = waiting;
             waiting = new ArrayList<>();
             dropped.forEach(w -> w.reply().accept(refused("this node leads no more")));
@@ -160,13 +143,7 @@ public final class LeaseGranter {
         spreading = false;
         earlier.ask();
         confirm();
-        ClusterMetadata view = published.view();
-        long nowNanos = clock.getAsLong();
-        for (int nodeId : view.nodes().keySet()) {
-            takeOverFrom(view, nodeId, nowNanos);
-        }
-        silent.allLooked();
-        takeOverFromLostStores(view, nowNanos);
+        takeovers.tick(published.view(), clock.getAsLong());
     }
 
     /**
@@ -182,17 +159,15 @@ public final class LeaseGranter {
         if (notUnderstood.isPresent()) {
             return CompletableFuture.completedFuture(notUnderstood);
         }
-        OptionalInt victim = victimOf(proposal);
-        if (victim.isEmpty()) {
-            return raftNode.append(proposal);
+        Optional<Outcome> leaseHeld =
+                takeovers.admit(
+                        proposal, published.view(), this::isKnownThere, leads(), clock.getAsLong());
+        if (leaseHeld.isPresent()) {
+            return CompletableFuture.completedFuture(leaseHeld);
         }
-        if (!leads() || !leases.fence(victim.getAsInt(), clock.getAsLong())) {
-            return CompletableFuture.completedFuture(Optional.of(stillAlive(proposal, victim)));
-        }
-        fencedFor.put(proposal.id(), victim.getAsInt());
         CompletableFuture<Optional<Outcome>> result = raftNode.append(proposal);
         result.thenAcceptAsync(
-                outcome -> outcome.ifPresent(known -> fencedFor.remove(proposal.id())), executor);
+                outcome -> outcome.ifPresent(known -> takeovers.decided(proposal.id())), executor);
         return result;
     }
 
@@ -259,14 +234,7 @@ public final class LeaseGranter {
     }
 
     public SortedSet<Integer> live() {
-        return leads() ? live(published.view(), clock.getAsLong()) : new TreeSet<>();
-    }
-
-    /** A draining node is alive, but gets no new segments. */
-    private SortedSet<Integer> live(ClusterMetadata view, long nowNanos) {
-        SortedSet<Integer> live = leases.live(view.nodes().keySet(), nowNanos);
-        live.removeAll(view.draining());
-        return live;
+        return leads() ? takeovers.live(published.view(), clock.getAsLong()) : new TreeSet<>();
     }
 
     /** Newest log entry that the node said it has; -1 if it said nothing to this leader. */
@@ -284,17 +252,13 @@ public final class LeaseGranter {
             // A new leader knows of no lease: all may hold one, counted from now, until it hears
             // that the last one was granted earlier.
             servedTerm = term;
-            leases.takeOver(clock.getAsLong());
+            takeovers.beginTerm(clock.getAsLong());
             earlier.begin(term, raftNode.beginTerm(term), leases::earlierLeadersEnded);
             features.newTerm();
             lastIndexByNode.clear();
             heardNanos.clear();
             claimedNanos.clear();
-            sealing.clear();
-            fencedFor.clear();
             spreading = false;
-            nodesWithoutLoss = null;
-            silent.forget();
         }
         return true;
     }
@@ -361,133 +325,18 @@ public final class LeaseGranter {
                 self, raftNode.voters(), raftNode.learners(), List.copyOf(live()), replicated);
     }
 
-    /** The node that loses something by the proposal without having asked for it itself. */
-    private OptionalInt victimOf(Proposal proposal) {
-        ClusterMetadata view = published.view();
-        if (proposal.command() instanceof BeginSeal begin) {
-            Optional<SegmentMetadata> segment = view.segment(begin.segment());
-            boolean takesAway =
-                    segment.isPresent()
-                            && segment.get().leaderNode() != proposal.id().nodeId()
-                            && !segment.get().isLeaderLost(view);
-            return takesAway ? OptionalInt.of(segment.get().leaderNode()) : OptionalInt.empty();
-        }
-        if (proposal.command() instanceof RegisterNode register) {
-            Optional<NodeMetadata> before = view.node(register.node().id());
-            boolean replaces =
-                    before.isPresent()
-                            && (!before.get().storeId().equals(register.node().storeId())
-                                    || isUnknownThere(register.node()));
-            return replaces ? OptionalInt.of(before.get().id()) : OptionalInt.empty();
-        }
-        if (proposal.command() instanceof ExpelNode expel) {
-            return view.node(expel.nodeId()).isPresent()
-                    ? OptionalInt.of(expel.nodeId())
-                    : OptionalInt.empty();
-        }
-        return OptionalInt.empty();
-    }
-
-    private boolean isUnknownThere(NodeMetadata node) {
+    private boolean isKnownThere(NodeMetadata node) {
         return members.claimOf(node.storeId(), node.boot(), node.raftAddress())
-                != KnownMembers.Claim.KNOWN;
-    }
-
-    private static Outcome stillAlive(Proposal proposal, OptionalInt victim) {
-        RefusalCode code =
-                proposal.command() instanceof BeginSeal
-                        ? RefusalCode.LEASE_HELD
-                        : RefusalCode.NODE_ALIVE;
-        return new Outcome.Refused(
-                code,
-                "that node " + victim.getAsInt() + " holds no lease",
-                "it may hold one; it has to stop or to be silent for a whole lease first");
-    }
-
-    private void takeOverFrom(ClusterMetadata view, int nodeId, long nowNanos) {
-        if (leases.mayHold(nodeId, nowNanos)) {
-            silent.isBack(nodeId);
-            return;
-        }
-        List<BeginSeal> seals =
-                seals(view, nodeId, nowNanos, silent.ledBy(nodeId, view), segment -> true);
-        fencedFor.keySet().removeIf(id -> view.outcomeOf(id).isPresent());
-        if (seals.isEmpty()) {
-            if (!fencedFor.containsValue(nodeId)) {
-                leases.unfence(nodeId);
-            }
-            return;
-        }
-        if (!leases.isFenced(nodeId)) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "node {0} does not renew its lease: its open segments move to other nodes",
-                    nodeId);
-        }
-        seals.forEach(this::seal);
-    }
-
-    /**
-     * A store that was replaced is not alive, was checked then, and can never come back: its open
-     * segments need no waiting. A store is lost by a change of the nodes only.
-     */
-    private void takeOverFromLostStores(ClusterMetadata view, long nowNanos) {
-        if (view.nodes() == nodesWithoutLoss) {
-            return;
-        }
-        List<BeginSeal> seals =
-                seals(
-                        view,
-                        0,
-                        nowNanos,
-                        view.topics().values(),
-                        segment -> segment.isLeaderLost(view));
-        boolean isClean = seals.isEmpty() && sealing.isEmpty();
-        nodesWithoutLoss =
-                isClean && !leases.live(view.nodes().keySet(), nowNanos).isEmpty()
-                        ? view.nodes()
-                        : null;
-        seals.forEach(this::seal);
-    }
-
-    private List<BeginSeal> seals(
-            ClusterMetadata view,
-            int except,
-            long nowNanos,
-            Collection<TopicMetadata> topics,
-            Predicate<SegmentMetadata> which) {
-        SortedSet<Integer> live = live(view, nowNanos);
-        live.remove(except);
-        List<BeginSeal> seals = new ArrayList<>();
-        for (TopicMetadata topic : topics) {
-            Optional<SegmentMetadata> open = topic.openSegment().filter(which);
-            if (open.isEmpty()) {
-                continue;
-            }
-            SegmentId id = new SegmentId(topic.name(), open.get().number());
-            OptionalInt next = LeaderRotation.next(open.get().leaderNode(), live);
-            if (next.isPresent()
-                    && !sealing.contains(id)
-                    && sealing.size() + seals.size() < SEALS_AT_ONCE) {
-                seals.add(
-                        new BeginSeal(
-                                id,
-                                open.get().epoch(),
-                                Optional.of(
-                                        ReplicaPlacement.next(
-                                                view, topic, next.getAsInt(), live))));
-            }
-        }
-        return seals;
+                == KnownMembers.Claim.KNOWN;
     }
 
     private void seal(BeginSeal begin) {
-        sealing.add(begin.segment());
+
         proposeSeal
                 .apply(begin)
                 .whenCompleteAsync(
                         (outcome, failure) -> {
-                            sealing.remove(begin.segment());
+                            takeovers.sealEnded(begin);
                             if (failure != null || !outcome.isApplied()) {
                                 LOG.log(
                                         System.Logger.Level.WARNING,

@@ -10,6 +10,8 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.raft.lease.LeaseGranter;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.RaftNode;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -31,6 +34,9 @@ public final class MemberRemoval {
     private final PublishedView published;
     private final SingleThreadExecutor executor;
     private final Function<MetadataCommand, CompletableFuture<Outcome>> propose;
+
+    /** The last removal. The next one must see its result to know which entries would be left. */
+    private CompletableFuture<Outcome> removal = CompletableFuture.completedFuture(null);
 
     public MemberRemoval(
             RaftNode raftNode,
@@ -52,7 +58,12 @@ public final class MemberRemoval {
 
     /** The same for a node that holds nothing that others do not have. */
     CompletableFuture<Outcome> retire(int nodeId) {
-        return leave(nodeId, node -> new RetireNode(node.id(), node.storeId()));
+        return published
+                .view()
+                .node(nodeId)
+                .flatMap(this::neededForSealBecause)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> leave(nodeId, node -> new RetireNode(node.id(), node.storeId())));
     }
 
     private CompletableFuture<Outcome> leave(
@@ -85,7 +96,23 @@ public final class MemberRemoval {
 
     /** What it wrote and nobody else has; a dead node writes nothing more. */
     private Optional<Outcome> neededBecause(NodeMetadata node) {
-        List<SegmentId> held = published.view().onlyAt(node.id(), node.storeId());
+        return onlyCopy(node, published.view().onlyAt(node.id(), node.storeId()));
+    }
+
+    /** The command itself checks sealed segments, and those that the node leads. */
+    private Optional<Outcome> neededForSealBecause(NodeMetadata node) {
+        ClusterMetadata view = published.view();
+        Predicate<SegmentMetadata> isFollowed =
+                segment ->
+                        segment.state() != SegmentState.SEALED && segment.leaderNode() != node.id();
+        return onlyCopy(
+                node,
+                view.onlyAt(node.id(), node.storeId()).stream()
+                        .filter(id -> view.segment(id).filter(isFollowed).isPresent())
+                        .toList());
+    }
+
+    private static Optional<Outcome> onlyCopy(NodeMetadata node, List<SegmentId> held) {
         return held.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -124,6 +151,15 @@ public final class MemberRemoval {
     }
 
     private CompletableFuture<Outcome> remove(NodeMetadata node, MetadataCommand remove) {
+        if (!removal.isDone()) {
+            return refused(
+                    RefusalCode.NO_LEADER, "one removal at a time", "another one in progress");
+        }
+        removal = removeNow(node, remove);
+        return removal;
+    }
+
+    private CompletableFuture<Outcome> removeNow(NodeMetadata node, MetadataCommand remove) {
         String name = node.raftName();
         Supplier<CompletableFuture<Status>> change =
                 raftNode.learners().contains(name)

@@ -1,4 +1,4 @@
-package io.walrus.metadata.raft.lease;
+package io.walrus.metadata.lease;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;

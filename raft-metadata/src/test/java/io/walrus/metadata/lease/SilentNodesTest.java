@@ -1,4 +1,4 @@
-package io.walrus.metadata.raft.lease;
+package io.walrus.metadata.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

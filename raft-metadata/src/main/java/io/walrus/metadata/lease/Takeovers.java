@@ -1,0 +1,246 @@
+package io.walrus.metadata.lease;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.LeaderRotation;
+import io.walrus.metadata.MetadataCommand.BeginSeal;
+import io.walrus.metadata.MetadataCommand.ExpelNode;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.MetadataCommand.RegisterNode;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.Proposal;
+import io.walrus.metadata.ProposalId;
+import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decisions of the metadata leader about leases: which node gets one, which open segments move
+ * away from a node whose lease has expired, and which proposals must wait for a lease to expire.
+ *
+ * <p>Not thread-safe. It does no I/O, and times come in as arguments.
+ */
+public final class Takeovers {
+
+    private static final System.Logger LOG = System.getLogger(Takeovers.class.getName());
+    private static final int SEALS_AT_ONCE = 64;
+
+    private final LeaseTable leases;
+    private final Consumer<BeginSeal> propose;
+    private final Set<SegmentId> sealing = new HashSet<>();
+    private final SilentNodes silent = new SilentNodes();
+
+    /** The nodes that get no lease until the outcome of a proposal is known. */
+    private final Map<ProposalId, Integer> fencedFor = new HashMap<>();
+
+    /** The members at the last check that found no open segment on a lost store. */
+    private @Nullable SortedMap<Integer, NodeMetadata> nodesWithoutLoss;
+
+    /**
+     * @param propose proposes a seal, and calls {@link #sealEnded} later
+     */
+    public Takeovers(LeaseTable leases, Consumer<BeginSeal> propose) {
+        this.leases = leases;
+        this.propose = propose;
+    }
+
+    /** Forgets the previous term. Any node may hold a lease, counted from now. */
+    public void beginTerm(long nowNanos) {
+        leases.takeOver(nowNanos);
+        sealing.clear();
+        fencedFor.clear();
+        nodesWithoutLoss = null;
+        silent.forget();
+    }
+
+    /** This node does not lead, so it need not track changes. */
+    public void endTerm() {
+        sealing.clear();
+        silent.forget();
+    }
+
+    public void onChange(ViewChange change) {
+        silent.onChange(change);
+    }
+
+    /** Proposes seals for nodes without a lease; call it once per heartbeat period. */
+    public void tick(ClusterMetadata view, long nowNanos) {
+        for (int nodeId : view.nodes().keySet()) {
+            takeOverFrom(view, nodeId, nowNanos);
+        }
+        silent.allLooked();
+        takeOverFromLostStores(view, nowNanos);
+    }
+
+    /** The proposal of a seal has ended, with any outcome. */
+    public void sealEnded(BeginSeal begin) {
+        sealing.remove(begin.segment());
+    }
+
+    /** The nodes that may be given new segments: they hold a lease and are not draining. */
+    public SortedSet<Integer> live(ClusterMetadata view, long nowNanos) {
+        SortedSet<Integer> live = leases.live(view.nodes().keySet(), nowNanos);
+        live.removeAll(view.draining());
+        return live;
+    }
+
+    /**
+     * Refuses a proposal that takes something from a node which may hold a lease. If that lease has
+     * expired, the node gets no new one until {@link #decided}: from then on its own view shows
+     * what it has lost.
+     *
+     * @param isKnownThere whether a registering node is at the address where its store is known
+     */
+    public Optional<Outcome> admit(
+            Proposal proposal,
+            ClusterMetadata view,
+            Predicate<NodeMetadata> isKnownThere,
+            boolean leads,
+            long nowNanos) {
+        OptionalInt victim = victimOf(proposal, view, isKnownThere);
+        if (victim.isEmpty()) {
+            return Optional.empty();
+        }
+        if (!leads || !leases.fence(victim.getAsInt(), nowNanos)) {
+            return Optional.of(stillAlive(proposal, victim.getAsInt()));
+        }
+        fencedFor.put(proposal.id(), victim.getAsInt());
+        return Optional.empty();
+    }
+
+    /** The outcome of an admitted proposal is known. */
+    public void decided(ProposalId proposal) {
+        fencedFor.remove(proposal);
+    }
+
+    /** The node that loses something by the proposal without having asked for it. */
+    private static OptionalInt victimOf(
+            Proposal proposal, ClusterMetadata view, Predicate<NodeMetadata> isKnownThere) {
+        if (proposal.command() instanceof BeginSeal begin) {
+            Optional<SegmentMetadata> segment = view.segment(begin.segment());
+            boolean takesAway =
+                    segment.isPresent()
+                            && segment.get().leaderNode() != proposal.id().nodeId()
+                            && !segment.get().isLeaderLost(view);
+            return takesAway ? OptionalInt.of(segment.get().leaderNode()) : OptionalInt.empty();
+        }
+        if (proposal.command() instanceof RegisterNode register) {
+            Optional<NodeMetadata> before = view.node(register.node().id());
+            boolean replaces =
+                    before.isPresent()
+                            && (!before.get().storeId().equals(register.node().storeId())
+                                    || !isKnownThere.test(register.node()));
+            return replaces ? OptionalInt.of(before.get().id()) : OptionalInt.empty();
+        }
+        if (proposal.command() instanceof ExpelNode expel
+                && view.node(expel.nodeId()).isPresent()) {
+            return OptionalInt.of(expel.nodeId());
+        }
+        return OptionalInt.empty();
+    }
+
+    private static Outcome stillAlive(Proposal proposal, int victim) {
+        RefusalCode code =
+                proposal.command() instanceof BeginSeal
+                        ? RefusalCode.LEASE_HELD
+                        : RefusalCode.NODE_ALIVE;
+        return new Outcome.Refused(
+                code,
+                "that node " + victim + " holds no lease",
+                "it may hold one; it has to stop or to be silent for a whole lease first");
+    }
+
+    private void takeOverFrom(ClusterMetadata view, int nodeId, long nowNanos) {
+        if (leases.mayHold(nodeId, nowNanos)) {
+            silent.isBack(nodeId);
+            return;
+        }
+        List<BeginSeal> seals =
+                seals(view, nodeId, nowNanos, silent.ledBy(nodeId, view), segment -> true);
+        fencedFor.keySet().removeIf(id -> view.outcomeOf(id).isPresent());
+        if (seals.isEmpty()) {
+            if (!fencedFor.containsValue(nodeId)) {
+                leases.unfence(nodeId);
+            }
+            return;
+        }
+        if (!leases.isFenced(nodeId)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "node {0} does not renew its lease: its open segments move to other nodes",
+                    nodeId);
+        }
+        seals.forEach(this::seal);
+    }
+
+    /**
+     * A store was checked for a lease when it was replaced, and can never come back, so its open
+     * segments move without waiting. Only a change of the members can lose a store.
+     */
+    @SuppressWarnings(
+            "ReferenceEquality") // An unchanged map is the same object, which is cheaper to
+                                 // compare.
+    private void takeOverFromLostStores(ClusterMetadata view, long nowNanos) {
+        if (view.nodes() == nodesWithoutLoss) {
+            return;
+        }
+        List<BeginSeal> seals =
+                seals(
+                        view,
+                        0,
+                        nowNanos,
+                        view.topics().values(),
+                        segment -> segment.isLeaderLost(view));
+        boolean isClean = seals.isEmpty() && sealing.isEmpty();
+        nodesWithoutLoss = isClean && !live(view, nowNanos).isEmpty() ? view.nodes() : null;
+        seals.forEach(this::seal);
+    }
+
+    private List<BeginSeal> seals(
+            ClusterMetadata view,
+            int except,
+            long nowNanos,
+            Collection<TopicMetadata> topics,
+            Predicate<SegmentMetadata> which) {
+        SortedSet<Integer> live = live(view, nowNanos);
+        live.remove(except);
+        List<BeginSeal> seals = new ArrayList<>();
+        for (TopicMetadata topic : topics) {
+            Optional<SegmentMetadata> open = topic.openSegment().filter(which);
+            if (open.isEmpty()) {
+                continue;
+            }
+            SegmentId id = new SegmentId(topic.name(), open.get().number());
+            OptionalInt next = LeaderRotation.next(open.get().leaderNode(), live);
+            if (next.isPresent()
+                    && !sealing.contains(id)
+                    && sealing.size() + seals.size() < SEALS_AT_ONCE) {
+                Placement placement = ReplicaPlacement.next(view, topic, next.getAsInt(), live);
+                seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));
+            }
+        }
+        return seals;
+    }
+
+    private void seal(BeginSeal begin) {
+        sealing.add(begin.segment());
+        propose.accept(begin);
+    }
+}
