@@ -11,7 +11,8 @@ import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamReader;
 import io.walrus.wal.stream.TimestampSearch;
-import io.walrus.wal.thread.EngineThreads;
+import io.walrus.wal.thread.EngineRuntime;
+import io.walrus.wal.thread.ThreadedRuntime;
 import io.walrus.wal.uring.Uring;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
@@ -28,7 +29,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 
 /**
  * A log: append, read, and move cursors, with a choice of durability.
@@ -79,15 +79,14 @@ public final class Wal implements Closeable {
     }
 
     static Wal open(WalOptions options, Disk disk) {
-        return open(options, disk, System::nanoTime);
+        return open(options, disk, new ThreadedRuntime());
     }
 
-    static Wal open(WalOptions options, Disk disk, LongSupplier nanoClock) {
+    static Wal open(WalOptions options, Disk disk, EngineRuntime runtime) {
         WalOptions chosen =
                 options.backend() == Backend.AUTO ? options.backend(Backend.MAPPED) : options;
         try {
-            return EngineThreads.call(
-                    "opener", () -> new Wal(Engine.open(chosen, disk, nanoClock), disk));
+            return runtime.call("opener", () -> new Wal(Engine.open(chosen, disk, runtime), disk));
         } catch (RuntimeException | Error refused) {
             disk.close();
             throw refused;

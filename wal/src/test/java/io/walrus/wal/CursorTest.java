@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.Setups.Setup;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,7 +196,11 @@ class CursorTest {
             log.closeCrashed();
             log.disk.put(log.lastFile(), new byte[16 << 10]);
             WalOptions every = log.options.fsync(FsyncPolicy.every(Duration.ofMillis(1)));
-            log.wal = Wal.open(every, log.disk, () -> clock.addAndGet(10_000_000));
+            log.wal =
+                    Wal.open(
+                            every,
+                            log.disk,
+                            new ThreadedRuntime(() -> clock.addAndGet(10_000_000)));
             log.appendTexts(0, 4);
             log.wal.seal(LogOnDisk.TOPIC);
             log.cutPowerAndOpen(seed);

@@ -105,7 +105,7 @@ final class CatalogState {
     }
 
     Map<String, Integer> slots(long id) {
-        return Map.copyOf(slots.getOrDefault(id, Collections.emptySortedMap()));
+        return new TreeMap<>(slots.getOrDefault(id, Collections.emptySortedMap()));
     }
 
     /** The fewest records that add up to the same, numbered from 1. */

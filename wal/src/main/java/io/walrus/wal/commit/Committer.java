@@ -8,7 +8,8 @@ import io.walrus.wal.stream.AckPolicy;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
-import io.walrus.wal.thread.EngineThreads;
+import io.walrus.wal.thread.EngineLoop;
+import io.walrus.wal.thread.EngineRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import java.util.zip.CRC32C;
  * <p>Frames of one stream become visible in the order of their submission, after the sync and
  * before the acknowledgement.
  */
-public final class Committer implements AckPolicy {
+public final class Committer implements AckPolicy, EngineLoop.Body {
 
     private static final int BUFFER_BYTES = 1 << 20;
 
@@ -39,7 +40,8 @@ public final class Committer implements AckPolicy {
     private final Syncer syncer;
     private final CommitCompletion completion;
     private final JournalMaintenance maintenance;
-    private final Thread thread;
+    private final EngineRuntime runtime;
+    private final EngineLoop loop;
     private volatile boolean closing;
 
     public Committer(
@@ -48,7 +50,8 @@ public final class Committer implements AckPolicy {
             Syncer syncer,
             FutureCompleter completer,
             JournalMaintenance maintenance,
-            Duration spin) {
+            Duration spin,
+            EngineRuntime runtime) {
         this.health = health;
         this.journal = journal;
         this.forceJournal = journal::force;
@@ -57,11 +60,12 @@ public final class Committer implements AckPolicy {
         this.completion = new CommitCompletion(health, completer::completeSoon);
         this.maintenance = maintenance;
         this.delay = new CommitDelay(queue, spin);
-        this.thread = EngineThreads.named("committer").newThread(this::run);
+        this.runtime = runtime;
+        this.loop = runtime.loop("committer", this);
     }
 
     public void start() {
-        thread.start();
+        loop.start();
     }
 
     @Override
@@ -74,20 +78,41 @@ public final class Committer implements AckPolicy {
         pending.spinNanos = delay.spinNanos();
         pending.yields = delay.yields();
         queue.put(pending);
+        loop.reschedule();
     }
 
-    private void run() {
+    @Override
+    public void await(PendingCommit pending) {
+        loop.beforeWait();
+        pending.await();
+    }
+
+    @Override
+    public void run() {
         while (true) {
             delay.await();
-            PendingCommit oldest = queue.takeAll();
-            if (oldest != null) {
-                commitOrFail(oldest);
-            } else if (closing) {
-                return;
-            } else {
+            if (!turn()) {
+                if (closing) {
+                    return;
+                }
                 delay.awaitFirst(NAP_NANOS);
             }
         }
+    }
+
+    @Override
+    public boolean turn() {
+        PendingCommit oldest = queue.takeAll();
+        if (oldest == null) {
+            return false;
+        }
+        commitOrFail(oldest);
+        return true;
+    }
+
+    @Override
+    public long nanosUntilDue() {
+        return queue.depth() > 0 ? 0 : EngineLoop.NEVER;
     }
 
     /**
@@ -103,7 +128,7 @@ public final class Committer implements AckPolicy {
 
     private void commit(PendingCommit oldest) {
         WalException failed = null;
-        long started = System.nanoTime();
+        long started = runtime.nanoTime();
         try {
             if (health.isFailed()) {
                 throw new IOException("an earlier write or sync failed", health.failure());
@@ -112,7 +137,7 @@ public final class Committer implements AckPolicy {
         } catch (IOException | RuntimeException | Error cause) {
             failed = health.fail(cause);
         }
-        delay.synced(System.nanoTime() - started, waiters(oldest));
+        delay.synced(runtime.nanoTime() - started, waiters(oldest));
         completion.settle(oldest, failed, Committer::show);
         maintenance.look();
     }
@@ -208,6 +233,6 @@ public final class Committer implements AckPolicy {
     public void close() {
         closing = true;
         queue.wake();
-        EngineThreads.join(thread);
+        loop.join();
     }
 }

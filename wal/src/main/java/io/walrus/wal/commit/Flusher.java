@@ -8,17 +8,17 @@ import io.walrus.wal.stream.AckPolicy;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
-import io.walrus.wal.thread.EngineThreads;
+import io.walrus.wal.thread.EngineLoop;
+import io.walrus.wal.thread.EngineRuntime;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.LongSupplier;
 
 /**
  * The thread for every sync outside of a group commit: the interval of {@code every()}, syncs for
  * {@code window()} and {@link Wal#sync}, seals, deletions and checkpoints.
  */
-public final class Flusher implements AckPolicy {
+public final class Flusher implements AckPolicy, EngineLoop.Body {
 
     private static final long NAP_NANOS = 1_000_000_000L;
 
@@ -28,8 +28,8 @@ public final class Flusher implements AckPolicy {
     private final Syncer syncer;
     private final CommitCompletion completion;
     private final FsyncPolicy policy;
-    private final LongSupplier nanoClock;
-    private final Thread thread;
+    private final EngineRuntime runtime;
+    private final EngineLoop loop;
     private volatile Work maintenance;
     private long lastMaintenanceNanos;
     private volatile long lastSyncNanos;
@@ -56,23 +56,29 @@ public final class Flusher implements AckPolicy {
             Syncer syncer,
             FutureCompleter completer,
             FsyncPolicy policy,
-            LongSupplier nanoClock) {
+            EngineRuntime runtime) {
         this.health = health;
         this.syncer = syncer;
         this.completion = new CommitCompletion(health, completer::complete);
         this.policy = policy;
-        this.nanoClock = nanoClock;
-        this.lastSyncNanos = nanoClock.getAsLong();
-        this.thread = EngineThreads.named("flusher").newThread(this::run);
+        this.runtime = runtime;
+        this.lastSyncNanos = runtime.nanoTime();
+        this.loop = runtime.loop("flusher", this);
     }
 
     public void start() {
-        thread.start();
+        loop.start();
     }
 
     /** Runs work about once a second. */
     public void everySecond(Work work) {
         maintenance = work;
+        loop.reschedule();
+    }
+
+    /** Reports a write that the next interval of {@code every()} has to sync. */
+    public void written() {
+        loop.reschedule();
     }
 
     /**
@@ -81,14 +87,22 @@ public final class Flusher implements AckPolicy {
      */
     @Override
     public boolean isImmediate(Stream stream, long firstOffset) {
+        written();
         return !(policy instanceof FsyncPolicy.Window window)
                 || stream.visibleEnd() == firstOffset
-                        && nanoClock.getAsLong() - lastSyncNanos < window.window().toNanos();
+                        && runtime.nanoTime() - lastSyncNanos < window.window().toNanos();
     }
 
     @Override
     public void submit(PendingCommit pending) {
         queue.put(pending);
+        loop.reschedule();
+    }
+
+    @Override
+    public void await(PendingCommit pending) {
+        loop.beforeWait();
+        pending.await();
     }
 
     /**
@@ -99,7 +113,7 @@ public final class Flusher implements AckPolicy {
         var task = new Task(work, PendingCommit.sync(null));
         tasks.add(task);
         queue.wake();
-        task.done.await();
+        await(task.done);
         if (task.thrown != null) {
             health.reported();
         }
@@ -116,12 +130,13 @@ public final class Flusher implements AckPolicy {
     public void soon(Work work) {
         tasks.add(new Task(work, null));
         queue.wake();
+        loop.reschedule();
     }
 
     /** Syncs everything written before; a failure fails the log. */
     public void syncAll() throws IOException {
         health.requireHealthyToSync();
-        lastSyncNanos = nanoClock.getAsLong();
+        lastSyncNanos = runtime.nanoTime();
         try {
             syncer.syncAll();
         } catch (IOException | RuntimeException | Error cause) {
@@ -129,22 +144,34 @@ public final class Flusher implements AckPolicy {
         }
     }
 
-    private void run() {
-        boolean goesOn = true;
-        while (goesOn) {
-            try {
-                goesOn = turn();
-            } catch (RuntimeException | Error unexpected) {
-                // The thread continues: later callers must get the failure.
-                health.fail(unexpected);
+    @Override
+    public void run() {
+        while (true) {
+            boolean last = closing;
+            if (!turn()) {
+                if (last) {
+                    return;
+                }
+                if (tasks.isEmpty() && !closing) {
+                    queue.sleep(napNanos());
+                }
             }
         }
     }
 
-    /** One iteration; false when the flusher is closing and has nothing left to do. */
-    private boolean turn() {
-        boolean last = closing;
-        boolean idle = tasks.isEmpty();
+    @Override
+    public boolean turn() {
+        try {
+            return runDueWork();
+        } catch (RuntimeException | Error unexpected) {
+            // The loop continues: later callers must get the failure.
+            health.fail(unexpected);
+            return true;
+        }
+    }
+
+    private boolean runDueWork() {
+        boolean hadTasks = !tasks.isEmpty();
         runTasks();
         runMaintenance();
         PendingCommit oldest = queue.takeAll();
@@ -152,12 +179,31 @@ public final class Flusher implements AckPolicy {
             syncAndSettle(oldest);
         } else if (isTickDue()) {
             tick();
-        } else if (last && idle) {
-            return false;
-        } else if (tasks.isEmpty() && !closing) {
-            queue.sleep(napNanos());
+        } else {
+            return hadTasks;
         }
         return true;
+    }
+
+    /** Intervals in which there is nothing to sync are skipped. */
+    @Override
+    public long nanosUntilDue() {
+        if (!tasks.isEmpty() || queue.depth() > 0) {
+            return 0;
+        }
+        if (closing || health.isFailed()) {
+            return EngineLoop.NEVER;
+        }
+        long now = runtime.nanoTime();
+        long nanos = EngineLoop.NEVER;
+        if (policy instanceof FsyncPolicy.Every every && !syncer.isClean()) {
+            long interval = every.interval().toNanos();
+            nanos = interval - Math.floorMod(now - lastSyncNanos, interval);
+        }
+        if (maintenance != null) {
+            nanos = Math.min(nanos, Math.max(1, NAP_NANOS - (now - lastMaintenanceNanos)));
+        }
+        return nanos;
     }
 
     private void runTasks() {
@@ -179,7 +225,7 @@ public final class Flusher implements AckPolicy {
 
     private void runMaintenance() {
         Work due = maintenance;
-        long now = nanoClock.getAsLong();
+        long now = runtime.nanoTime();
         if (due == null || closing || now - lastMaintenanceNanos < NAP_NANOS || health.isFailed()) {
             return;
         }
@@ -196,24 +242,24 @@ public final class Flusher implements AckPolicy {
     private boolean isTickDue() {
         return policy instanceof FsyncPolicy.Every every
                 && !health.isFailed()
-                && nanoClock.getAsLong() - lastSyncNanos >= every.interval().toNanos();
+                && runtime.nanoTime() - lastSyncNanos >= every.interval().toNanos();
     }
 
     private long napNanos() {
         return policy instanceof FsyncPolicy.Every every
-                ? Math.max(1, every.interval().toNanos() - (nanoClock.getAsLong() - lastSyncNanos))
+                ? Math.max(1, every.interval().toNanos() - (runtime.nanoTime() - lastSyncNanos))
                 : NAP_NANOS;
     }
 
     private void tick() {
-        lastSyncNanos = nanoClock.getAsLong();
+        lastSyncNanos = runtime.nanoTime();
         try {
             if (!syncer.isClean()) {
                 syncAll();
             }
         } catch (IOException | WalException failed) {
             // The log is failed now; every append reports it.
-            lastSyncNanos = nanoClock.getAsLong();
+            lastSyncNanos = runtime.nanoTime();
         }
     }
 
@@ -236,6 +282,6 @@ public final class Flusher implements AckPolicy {
     public void close() {
         closing = true;
         queue.wake();
-        EngineThreads.join(thread);
+        loop.join();
     }
 }

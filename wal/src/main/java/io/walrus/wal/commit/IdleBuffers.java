@@ -4,7 +4,7 @@ import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
-import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -18,7 +18,7 @@ final class IdleBuffers {
 
     /** What was appended to a file is in it. */
     void synced(List<DirtyFiles.Dirty> files) throws IOException {
-        Map<StreamFile, Stream> now = new IdentityHashMap<>();
+        Map<StreamFile, Stream> now = new LinkedHashMap<>();
         for (DirtyFiles.Dirty one : files) {
             if (one.file().bytes().hasBuffer()) {
                 now.put(one.file(), one.stream());

@@ -1,6 +1,7 @@
 package io.walrus.wal.commit;
 
-import io.walrus.wal.thread.EngineExecutor;
+import io.walrus.wal.thread.EnginePool;
+import io.walrus.wal.thread.EngineRuntime;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,10 +24,15 @@ final class ParallelSync implements Closeable {
 
     private static final int THREADS_MAX = 31;
 
-    private final EngineExecutor threads = new EngineExecutor("forcer", THREADS);
+    private final EnginePool threads;
 
     /** A pool of its own, because a pool starts a thread for each task until it is full. */
-    private final EngineExecutor moreThreads = new EngineExecutor("forcer", THREADS_MAX - THREADS);
+    private final EnginePool moreThreads;
+
+    ParallelSync(EngineRuntime runtime) {
+        this.threads = runtime.pool("forcer", THREADS);
+        this.moreThreads = runtime.pool("forcer", THREADS_MAX - THREADS);
+    }
 
     /**
      * Runs all tasks and returns when they are done; after a failure no new task is started.
@@ -47,11 +53,17 @@ final class ParallelSync implements Closeable {
         List<CompletableFuture<Void>> others = new ArrayList<>();
         int lanes = Math.max(THREADS, Math.min(THREADS_MAX, works.size() / TASKS_PER_THREAD));
         for (int n = 0; n < lanes; n++) {
-            others.add(CompletableFuture.runAsync(lane, n < THREADS ? threads : moreThreads));
+            others.add(CompletableFuture.runAsync(lane, poolOf(n)));
         }
         lane.run();
-        others.forEach(CompletableFuture::join);
+        for (int n = 0; n < lanes; n++) {
+            poolOf(n).await(others.get(n));
+        }
         rethrow(failure.get());
+    }
+
+    private EnginePool poolOf(int lane) {
+        return lane < THREADS ? threads : moreThreads;
     }
 
     private static void run(Syncer.Force work, AtomicReference<Throwable> failure) {

@@ -8,6 +8,7 @@ import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.Stream;
+import io.walrus.wal.thread.EngineRuntime;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +39,8 @@ public final class Syncer {
     private final WalObserver observer;
     private final LogRecords records;
     private final FileHandleCache openFiles;
-    private final ParallelSync forcers = new ParallelSync();
+    private final EngineRuntime runtime;
+    private final ParallelSync forcers;
     private final IdleBuffers idleTails = new IdleBuffers();
     private final LongAdder syncs = new LongAdder();
     private final LongAdder syncNanos = new LongAdder();
@@ -62,12 +64,15 @@ public final class Syncer {
             DirtyFiles dirty,
             WalObserver observer,
             LogRecords records,
-            FileHandleCache openFiles) {
+            FileHandleCache openFiles,
+            EngineRuntime runtime) {
         this.disk = disk;
         this.dirty = dirty;
         this.observer = observer;
         this.records = records;
         this.openFiles = openFiles;
+        this.runtime = runtime;
+        this.forcers = new ParallelSync(runtime);
     }
 
     /** Syncs everything written before this call. */
@@ -300,9 +305,9 @@ public final class Syncer {
     }
 
     void timed(Force force) throws IOException {
-        long started = System.nanoTime();
+        long started = runtime.nanoTime();
         finalIfFailed(force);
-        long nanos = System.nanoTime() - started;
+        long nanos = runtime.nanoTime() - started;
         syncs.increment();
         syncNanos.add(nanos);
         observer.synced(nanos);

@@ -183,6 +183,7 @@ public final class Cursor {
         VarHandle.fullFence();
         if (!engine.cursorsDirty().get()) {
             engine.cursorsDirty().set(true);
+            engine.flusher().written();
         }
     }
 

@@ -31,17 +31,16 @@ import io.walrus.wal.stream.InFlightLimit;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
-import io.walrus.wal.thread.EngineExecutor;
+import io.walrus.wal.thread.EnginePool;
+import io.walrus.wal.thread.EngineRuntime;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -49,7 +48,7 @@ import java.util.function.Supplier;
  *
  * <p>The engine's threads are the committer and the maker of journal files (under {@code each()}),
  * the flusher with its parallel syncs, the preparers, the maker of large files, and the thread that
- * completes futures.
+ * completes futures. The {@link EngineRuntime} supplies all of them.
  */
 public final class Engine {
 
@@ -69,9 +68,9 @@ public final class Engine {
     private final LogHealth health;
     private final DirtyFiles dirty;
     private final AtomicBoolean cursorsDirty = new AtomicBoolean();
-    private final EngineExecutor preparer = new EngineExecutor("preparer", PREPARERS);
-    private final EngineExecutor maker = new EngineExecutor("maker");
-    private final EngineExecutor journalMaker = new EngineExecutor("journal");
+    private final EnginePool preparer;
+    private final EnginePool maker;
+    private final EnginePool journalMaker;
     private final FutureCompleter completer;
     private final Syncer syncer;
     private final Flusher flusher;
@@ -91,7 +90,7 @@ public final class Engine {
     private Engine(
             WalOptions options,
             Disk disk,
-            LongSupplier nanoClock,
+            EngineRuntime runtime,
             Closeable lock,
             Catalog catalog,
             CursorStore cursors)
@@ -101,25 +100,29 @@ public final class Engine {
         this.lock = lock;
         this.catalog = catalog;
         this.cursors = cursors;
+        this.preparer = runtime.pool("preparer", PREPARERS);
+        this.maker = runtime.pool("maker", 1);
+        this.journalMaker = runtime.pool("journal", 1);
         this.health =
                 new LogHealth(
                         options.observer(),
                         cause -> FailureMark.leave(disk, options.directory(), cause));
         var inFlight = new InFlightLimit(options.inFlightMax(), options.inFlightBytesMax());
-        this.completer = new FutureCompleter(health, inFlight);
+        this.completer = new FutureCompleter(health, inFlight, runtime);
         var openFiles = new FileHandleCache(options.openFilesMax(), options.observer());
         this.dirty = new DirtyFiles(openFiles);
-        this.syncer = new Syncer(disk, dirty, options.observer(), new Records(), openFiles);
-        this.flusher = new Flusher(health, syncer, completer, options.fsync(), nanoClock);
+        this.syncer =
+                new Syncer(disk, dirty, options.observer(), new Records(), openFiles, runtime);
+        this.flusher = new Flusher(health, syncer, completer, options.fsync(), runtime);
         openFiles.syncBy(() -> flusher.soon(flusher::syncAll));
+        long recoveryStartNanos = runtime.nanoTime();
         var left = new LogRecovery(options, disk, catalog, cursors);
         Path dir = options.directory();
-        var random = new SecureRandom();
         left.replayTails();
         long lastSequence = left.replayJournal();
         boolean each = options.fsync() instanceof FsyncPolicy.Each;
-        this.journal = each ? openJournal(dir, random, lastSequence) : null;
-        this.committer = each ? committer() : null;
+        this.journal = each ? openJournal(dir, runtime, lastSequence) : null;
+        this.committer = each ? committer(runtime) : null;
         this.tails =
                 each
                         ? WriteBuffers.journaled(tailRoom())
@@ -140,7 +143,7 @@ public final class Engine {
                         completer,
                         inFlight,
                         dirty,
-                        random::nextInt,
+                        runtime::nextSalt,
                         options.clock(),
                         options.observer());
         try {
@@ -150,7 +153,7 @@ public final class Engine {
             closeAll(failed, journal == null ? null : journal::close);
             throw failed;
         }
-        this.recovery = left.report(streams.size());
+        this.recovery = left.report(streams.size(), runtime.nanoTime() - recoveryStartNanos);
         this.fileLimits = new FileLimits(this, openFiles, services.files().mappingLimit());
     }
 
@@ -161,7 +164,7 @@ public final class Engine {
     }
 
     /** Opens the log, or creates a new one. */
-    public static Engine open(WalOptions options, Disk disk, LongSupplier nanoClock) {
+    public static Engine open(WalOptions options, Disk disk, EngineRuntime runtime) {
         Closeable lock = DirectoryLock.take(disk, options);
         Catalog catalog = null;
         CursorStore cursors = null;
@@ -170,7 +173,7 @@ public final class Engine {
             Path dir = options.directory();
             catalog = Catalog.open(disk, dir, options.clock().millis());
             cursors = CursorStore.open(disk, dir, catalog.cursorSlotsInUse());
-            engine = new Engine(options, disk, nanoClock, lock, catalog, cursors);
+            engine = new Engine(options, disk, runtime, lock, catalog, cursors);
             engine.start();
             new RecoverySync(engine).run();
             return engine;
@@ -218,11 +221,11 @@ public final class Engine {
         }
     }
 
-    private Journal openJournal(Path dir, SecureRandom random, long lastSequence)
+    private Journal openJournal(Path dir, EngineRuntime runtime, long lastSequence)
             throws IOException {
         Path journalDir = dir.resolve(LogLayout.JOURNAL);
         disk.createDirectories(journalDir);
-        return new Journal(disk, journalDir, random::nextInt, lastSequence, options.fileBytes());
+        return new Journal(disk, journalDir, runtime::nextSalt, lastSequence, options.fileBytes());
     }
 
     /** The log's own files, for the syncer. */
@@ -250,9 +253,10 @@ public final class Engine {
         }
     }
 
-    private Committer committer() {
+    private Committer committer(EngineRuntime runtime) {
         var maintenance = new JournalMaintenance(journal, syncer, health, journalMaker, flusher);
-        return new Committer(health, journal, syncer, completer, maintenance, options.spin());
+        return new Committer(
+                health, journal, syncer, completer, maintenance, options.spin(), runtime);
     }
 
     /**
@@ -289,6 +293,7 @@ public final class Engine {
         TopicNames.check(topic, options.topicNameLengthMax());
         var made = new Stream[1];
         whileOpen(() -> made[0] = streams.computeIfAbsent(topic, this::create));
+        flusher.written();
         return made[0];
     }
 
@@ -334,7 +339,7 @@ public final class Engine {
     /** Submits a commit and waits for it; the log must be open. */
     void await(PendingCommit pending) {
         services.acks().submit(pending);
-        pending.await();
+        services.acks().await(pending);
     }
 
     /** Runs work that waits for engine threads; the log is not closed meanwhile. */

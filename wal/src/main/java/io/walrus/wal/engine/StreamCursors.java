@@ -60,7 +60,10 @@ public final class StreamCursors {
 
     /** Persists positions that were not persisted yet, when the log is closed. */
     void settle() {
-        used.values().forEach(cursors -> cursors.values().forEach(Cursor::settle));
+        // The order of the streams is repeatable, unlike that of a map keyed by their identities.
+        for (Stream stream : engine.streams().values()) {
+            used.getOrDefault(stream, Map.of()).values().forEach(Cursor::settle);
+        }
     }
 
     private Cursor find(Stream stream, String name) {

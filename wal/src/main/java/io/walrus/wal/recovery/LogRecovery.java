@@ -31,7 +31,6 @@ public final class LogRecovery {
     private final CursorStore cursors;
     private final RecoveryReportBuilder findings = new RecoveryReportBuilder();
     private final boolean distrusted;
-    private final long startedNanos = System.nanoTime();
 
     public LogRecovery(WalOptions options, Disk disk, Catalog catalog, CursorStore cursors) {
         this.options = options;
@@ -105,7 +104,7 @@ public final class LogRecovery {
         }
     }
 
-    public RecoveryReport report(int topics) {
-        return findings.report(topics, System.nanoTime() - startedNanos);
+    public RecoveryReport report(int topics, long elapsedNanos) {
+        return findings.report(topics, elapsedNanos);
     }
 }

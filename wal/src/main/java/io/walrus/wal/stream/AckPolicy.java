@@ -14,4 +14,9 @@ public interface AckPolicy {
      * the order of their submission. Never blocks.
      */
     void submit(PendingCommit pending);
+
+    /** Blocks until a submitted commit is settled, and throws its failure if it has one. */
+    default void await(PendingCommit pending) {
+        pending.await();
+    }
 }

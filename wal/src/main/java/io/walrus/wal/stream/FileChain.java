@@ -183,7 +183,7 @@ public final class FileChain {
 
     private StreamFile prepareAndWait(int size, int needed) throws IOException {
         try {
-            return prepareOn(engine.maker(), size, needed).join();
+            return engine.maker().await(prepareOn(engine.maker(), size, needed));
         } catch (CompletionException failed) {
             if (failed.getCause() instanceof WalException refused) {
                 throw refused;
@@ -203,7 +203,7 @@ public final class FileChain {
         CompletableFuture<StreamFile> ready = next;
         next = null;
         try {
-            return ready == null ? null : ready.join();
+            return ready == null ? null : engine.preparer().await(ready);
         } catch (CompletionException refused) {
             return null;
         }

@@ -1,7 +1,8 @@
 package io.walrus.wal.stream;
 
 import io.walrus.wal.health.LogHealth;
-import io.walrus.wal.thread.EngineExecutor;
+import io.walrus.wal.thread.EnginePool;
+import io.walrus.wal.thread.EngineRuntime;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -13,7 +14,8 @@ public final class FutureCompleter {
 
     private static final int FEW = 4;
 
-    private final EngineExecutor thread = new EngineExecutor("acks");
+    private final EngineRuntime runtime;
+    private final EnginePool thread;
 
     /** Groups that are not completed yet: a later one must not overtake them. */
     private final AtomicInteger waiting = new AtomicInteger();
@@ -21,9 +23,11 @@ public final class FutureCompleter {
     private final LogHealth health;
     private final InFlightLimit inFlight;
 
-    public FutureCompleter(LogHealth health, InFlightLimit inFlight) {
+    public FutureCompleter(LogHealth health, InFlightLimit inFlight, EngineRuntime runtime) {
         this.health = health;
         this.inFlight = inFlight;
+        this.runtime = runtime;
+        this.thread = runtime.callbackPool("acks");
     }
 
     /**
@@ -31,7 +35,7 @@ public final class FutureCompleter {
      * groups.
      */
     public void completeSoon(PendingCommit oldest) {
-        if (waiting.get() == 0 && isFewAndQuick(oldest)) {
+        if (waiting.get() == 0 && isFewAndQuick(oldest) && !runtime.isOnCallersThread()) {
             completeAll(oldest);
         } else {
             complete(oldest);

@@ -91,7 +91,7 @@ public final class Stream implements FileIo.Ends {
         } finally {
             lock.unlock();
         }
-        waiting.await();
+        engine.acks().await(waiting);
         return waiting.result;
     }
 

@@ -5,9 +5,9 @@ import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.ReservedSpace;
 import io.walrus.wal.health.LogHealth;
+import io.walrus.wal.thread.EnginePool;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.concurrent.Executor;
 
 /**
  * What every stream of a log shares.
@@ -33,8 +33,8 @@ public record StreamContext(
         Path streamsDir,
         FileFactory files,
         ReservedSpace reserve,
-        Executor preparer,
-        Executor maker,
+        EnginePool preparer,
+        EnginePool maker,
         LogHealth health,
         AckPolicy acks,
         FutureCompleter completer,

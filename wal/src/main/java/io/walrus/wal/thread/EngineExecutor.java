@@ -2,25 +2,19 @@ package io.walrus.wal.thread;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /** A fixed pool of engine threads for one role; a thread is started when a task needs it. */
-public final class EngineExecutor implements Executor {
+final class EngineExecutor implements EnginePool {
 
     private static final long TASKS_MILLIS_MAX = 30_000;
 
     private final ExecutorService tasks;
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
-    /** One thread, which does one thing after the other. */
-    public EngineExecutor(String role) {
-        this(role, 1);
-    }
-
-    public EngineExecutor(String role, int threads) {
+    EngineExecutor(String role, int threads) {
         tasks =
                 Executors.newFixedThreadPool(
                         threads,
@@ -40,6 +34,7 @@ public final class EngineExecutor implements Executor {
      * Returns when everything was done and the threads have ended, or after half a minute of
      * somebody else's code in it. Called by that code itself, it does not wait.
      */
+    @Override
     public void close() {
         tasks.shutdown();
         if (started.contains(Thread.currentThread())) {

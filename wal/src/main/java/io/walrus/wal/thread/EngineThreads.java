@@ -24,7 +24,7 @@ public final class EngineThreads {
      * Runs something on a thread of the engine and waits for it: an interrupt of the caller, before
      * or meanwhile, closes no file. What it throws is thrown here.
      */
-    public static <T> T call(String role, Supplier<T> work) {
+    static <T> T call(String role, Supplier<T> work) {
         var result = new CompletableFuture<T>();
         Thread thread =
                 named(role)

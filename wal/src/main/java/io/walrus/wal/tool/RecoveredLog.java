@@ -69,7 +69,7 @@ final class RecoveredLog implements Closeable {
         for (int attempt = 1; ; attempt++) {
             try {
                 var log = new RecoveredLog(disk, dir, scan, findings);
-                List<RecoveryReport.Damage> damages = log.recovery.report(0).damages();
+                List<RecoveryReport.Damage> damages = log.recovery.report(0, 0).damages();
                 if (damages.isEmpty() || attempt == ATTEMPTS) {
                     damages.forEach(
                             one -> findings.damaged(one.file(), one.position(), one.what()));

@@ -14,6 +14,7 @@ import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -161,8 +162,9 @@ final class JournalTest {
                             await(goOn);
                         });
         var health = new LogHealth(WalObserver.NONE, cause -> {});
-        var completer = new FutureCompleter(health, new InFlightLimit(1, 1));
-        var flusher = new Flusher(health, slow, completer, FsyncPolicy.none(), System::nanoTime);
+        var completer = new FutureCompleter(health, new InFlightLimit(1, 1), new ThreadedRuntime());
+        var flusher =
+                new Flusher(health, slow, completer, FsyncPolicy.none(), new ThreadedRuntime());
         flusher.start();
         var maintenance = new JournalMaintenance(journal, slow, health, Runnable::run, flusher);
         journal.rotate(slow);
@@ -261,6 +263,12 @@ final class JournalTest {
                     }
                 };
         var openFiles = new FileHandleCache(16, WalObserver.NONE);
-        return new Syncer(disk, new DirtyFiles(openFiles), WalObserver.NONE, records, openFiles);
+        return new Syncer(
+                disk,
+                new DirtyFiles(openFiles),
+                WalObserver.NONE,
+                records,
+                openFiles,
+                new ThreadedRuntime());
     }
 }

@@ -23,6 +23,7 @@ import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
 import io.walrus.wal.stream.StreamReader;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -72,7 +73,7 @@ public final class PublishedEndProof {
                                 Runnable::run,
                                 health,
                                 new Unpublished(),
-                                new FutureCompleter(health, inFlight),
+                                new FutureCompleter(health, inFlight, new ThreadedRuntime()),
                                 inFlight,
                                 new DirtyFiles(openFiles),
                                 () -> 7,

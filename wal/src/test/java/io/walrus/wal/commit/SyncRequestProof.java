@@ -8,6 +8,7 @@ import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.Stream;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,7 +33,13 @@ public final class SyncRequestProof {
     private final DirtyFiles dirty = new DirtyFiles(openFiles);
     private final OneFileStreams small = new OneFileStreams(disk, openFiles, dirty);
     private final Syncer syncer =
-            new Syncer(disk, dirty, WalObserver.NONE, new NoRecords(), openFiles);
+            new Syncer(
+                    disk,
+                    dirty,
+                    WalObserver.NONE,
+                    new NoRecords(),
+                    openFiles,
+                    new ThreadedRuntime());
     private final Stream[] streams = new Stream[STREAMS];
     private int served;
 

@@ -7,6 +7,7 @@ import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.Stream;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +28,8 @@ final class SyncRequestTest {
     private final OneFileStreams small = new OneFileStreams(disk, openFiles, dirty);
     private Runnable behindTheFiles = () -> {};
     private final Syncer syncer =
-            new Syncer(disk, dirty, WalObserver.NONE, new Records(), openFiles);
+            new Syncer(
+                    disk, dirty, WalObserver.NONE, new Records(), openFiles, new ThreadedRuntime());
 
     @BeforeEach
     void ask() {

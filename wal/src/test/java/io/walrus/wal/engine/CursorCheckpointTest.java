@@ -11,6 +11,7 @@ import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.sim.SimulatedDisk;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class CursorCheckpointTest {
         log.appendTexts(0, 3);
         log.wal.close();
         WalOptions options = log.options.backend(backend).observer(new CheckpointAtNextSync());
-        engine = Engine.open(options, log.disk, System::nanoTime);
+        engine = Engine.open(options, log.disk, new ThreadedRuntime());
         checkpoints = true;
         engine.streamCursors().commit(engine.stream(TOPIC), "reader", 2);
         engine.close();
