@@ -78,6 +78,18 @@ final class Names {
         change(new Change(path, null, null));
     }
 
+    /** Removes a tree at once and durably, together with the pending changes in it. */
+    void erase(Path root) {
+        live.keySet().removeIf(path -> path.startsWith(root));
+        stored.keySet().removeIf(path -> path.startsWith(root));
+        pending.replaceAll(
+                change ->
+                        change.there != null && change.there.startsWith(root)
+                                ? new Change(change.gone, null, null)
+                                : change);
+        pending.removeIf(change -> change.gone == null && change.there == null);
+    }
+
     void rename(Path from, Path to) {
         change(new Change(from, to, live.get(from)));
     }
@@ -99,18 +111,22 @@ final class Names {
 
     /**
      * Some changes reach the disk by themselves, as they may at any time; of one name, in order.
+     *
+     * @param inOrder whether all changes in one directory keep their order too
      */
-    void storeSome(Random chance, double share) {
+    void storeSome(Random chance, double share, boolean inOrder) {
         var waiting = new HashSet<Path>();
         for (var each = pending.iterator(); each.hasNext(); ) {
             Change change = each.next();
-            boolean isFree = !waiting.contains(change.gone) && !waiting.contains(change.there);
+            Path gone = inOrder && change.gone != null ? change.gone.getParent() : change.gone;
+            Path there = inOrder && change.there != null ? change.there.getParent() : change.there;
+            boolean isFree = !waiting.contains(gone) && !waiting.contains(there);
             if (isFree && chance.nextDouble() < share) {
                 change.apply(stored);
                 each.remove();
             } else {
-                waiting.add(change.gone);
-                waiting.add(change.there);
+                waiting.add(gone);
+                waiting.add(there);
                 waiting.remove(null);
             }
         }

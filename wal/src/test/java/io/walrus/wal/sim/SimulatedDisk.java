@@ -2,6 +2,7 @@ package io.walrus.wal.sim;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.Mappings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -48,6 +50,8 @@ public final class SimulatedDisk implements Disk {
     private final List<Path> holesMappedToRead = new ArrayList<>();
     private long capacityBytes = CAPACITY_BYTES_DEFAULT;
     private boolean readOnly;
+    private boolean anonymousLocks;
+    private boolean namesInOrder;
     private long calls;
     private long callsUntilPowerCut = Long.MAX_VALUE;
     private long callsFromFaultToPowerCut = -1;
@@ -55,6 +59,7 @@ public final class SimulatedDisk implements Disk {
     private boolean forcesTogether;
     private int openFilesPeak;
     private Names atPowerCut;
+    private BiConsumer<DiskCall, Path> listener = (call, path) -> {};
 
     public SimulatedDisk(long seed) {
         this(seed, new Names());
@@ -137,6 +142,20 @@ public final class SimulatedDisk implements Disk {
         callsFromFaultToPowerCut = callsFromThen;
     }
 
+    /** Keeps the real process ID out of lock files, so that a seed determines every byte. */
+    public synchronized void anonymizeLocks() {
+        anonymousLocks = true;
+    }
+
+    /**
+     * Makes the changes in each directory durable in order, as a journaling file system does.
+     * Otherwise a power cut may lose a new file and keep a newer one. The disk that a crash returns
+     * does not inherit this.
+     */
+    public synchronized void keepNamesInOrder() {
+        namesInOrder = true;
+    }
+
     /** From now on a sector arrives as a whole or not at all, as most devices promise. */
     public synchronized void keepSectorsWhole() {
         sectorsTear = false;
@@ -146,7 +165,7 @@ public final class SimulatedDisk implements Disk {
     public synchronized void writeBackSome(Random with) {
         double share = with.nextDouble();
         each(contents -> contents.storeSome(with, share, sectorsTear));
-        names.storeSome(with, share);
+        names.storeSome(with, share, namesInOrder);
     }
 
     /** The medium rots in one place, of a file as it is. */
@@ -179,7 +198,7 @@ public final class SimulatedDisk implements Disk {
                 node.contents().storeSome(cut, share, sectorsTear);
             }
         }
-        image.storeSome(cut, share);
+        image.storeSome(cut, share, namesInOrder);
         SimulatedDisk next = new SimulatedDisk(cut.nextLong(), image.afterPowerCut());
         next.capacityBytes = capacityBytes;
         return next;
@@ -202,6 +221,11 @@ public final class SimulatedDisk implements Disk {
     }
 
     // ---- what a test may look at
+
+    /** Reports each counted call before it runs. A crash or a copy does not inherit this. */
+    public synchronized void onCall(BiConsumer<DiskCall, Path> value) {
+        listener = value;
+    }
 
     public synchronized long calls() {
         return calls;
@@ -283,6 +307,31 @@ public final class SimulatedDisk implements Disk {
             names.add(absolute(file), new Names.Node(contents));
             names.sync(absolute(file).getParent());
         }
+    }
+
+    /** Durably cuts a file to at most this size, behind the log's back. */
+    public synchronized void truncate(Path file, long size) {
+        Contents contents = contentsOf(file);
+        contents.truncate((int) Math.min(size, contents.size()));
+        contents.force();
+    }
+
+    /** Durably removes a file or a directory tree, if it exists, behind the log's back. */
+    public synchronized void removeTree(Path path) {
+        names.erase(absolute(path));
+    }
+
+    /** Returns the size of every file, without copying its bytes. */
+    public synchronized SortedMap<Path, Long> sizes() {
+        var sizes = new TreeMap<Path, Long>();
+        names.all()
+                .forEach(
+                        (path, node) -> {
+                            if (!node.isDirectory()) {
+                                sizes.put(path, (long) node.contents().size());
+                            }
+                        });
+        return sizes;
     }
 
     // ---- a disk
@@ -420,13 +469,33 @@ public final class SimulatedDisk implements Disk {
         if (names.get(at) == null) {
             create(at).close();
         }
-        byte[] line = holder.getBytes(StandardCharsets.UTF_8);
+        byte[] line =
+                (anonymousLocks ? "a simulated process" : holder).getBytes(StandardCharsets.UTF_8);
         Contents contents = contentsFor(at);
         contents.truncate(0);
         contents.write(0, ByteBuffer.wrap(line), line.length);
         locks.put(at, holder);
         openPaths.add(at);
         return () -> unlock(at);
+    }
+
+    /** Simulated mappings are arrays, so the limit of this process does not apply to them. */
+    @Override
+    public Mappings mappings() {
+        return new Mappings() {
+            @Override
+            public int count() {
+                return 0;
+            }
+
+            @Override
+            public int max() {
+                return 1 << 20;
+            }
+
+            @Override
+            public void collect() {}
+        };
     }
 
     private synchronized void unlock(Path at) {
@@ -501,6 +570,7 @@ public final class SimulatedDisk implements Disk {
             throw new IOException("the machine is off");
         }
         calls++;
+        listener.accept(call, path);
         if (callsUntilPowerCut < calls) {
             if (call == DiskCall.WRITE || call == DiskCall.FORCE) {
                 throw new DeviceException("the power was cut", true);

@@ -1,0 +1,37 @@
+package io.walrus.wal;
+
+import io.walrus.wal.sim.SimulatedDisk;
+import io.walrus.wal.sim.SimulatedRuntime;
+
+/**
+ * Opens the real log engine without any threads. Given the same seed, disk and order of calls and
+ * tasks, the log makes the same disk calls.
+ *
+ * <p>Background work, such as a group commit or the completion of an asynchronous append, goes to
+ * the caller's scheduler. A blocking call runs the engine work that it waits for on the calling
+ * thread, but never completes a stage: that always happens in a scheduled task, even after {@link
+ * Wal#close}. An idle log schedules nothing unless its options have a retention limit.
+ *
+ * <p>To simulate a crash, crash the disk, drop the log and discard its tasks. Unless the policy is
+ * {@code each()}, a power cut may lose a stream's unsynced file and keep the next one, which the
+ * log reports as damage. {@link SimulatedDisk#keepNamesInOrder} rules that out.
+ */
+public final class SimulatedWal {
+
+    /** The scheduler and the monotonic clock of one simulated process. */
+    public interface Tasks {
+
+        /** Runs work later, on the simulation's thread and never inside a call to the log. */
+        void schedule(long delayNanos, Runnable work);
+
+        long nanoTime();
+    }
+
+    private SimulatedWal() {}
+
+    /** Opens or creates a log. Wall time comes from {@code options.clock()}. */
+    public static Wal open(WalOptions options, SimulatedDisk disk, Tasks tasks, long seed) {
+        disk.anonymizeLocks();
+        return Wal.open(options, disk, new SimulatedRuntime(tasks, seed));
+    }
+}
