@@ -39,6 +39,13 @@
       <artifactId>walrus-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.walrus</groupId>
+      <artifactId>walrus-wal</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-junit5</artifactId>
       <scope>test</scope>

@@ -57,6 +57,35 @@
           </execution>
         </executions>
       </plugin>
+      <!--
+        The simulated disk and runtime, for the cluster simulation in integration-tests. The jar is built before the
+        test phase. Otherwise "mvn test" would pass on all test classes, with their JUnit extension and its settings.
+      -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>simulation</id>
+            <phase>test-compile</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+              <!-- ArchUnit recognizes test code by this directory. -->
+              <outputDirectory>${project.build.testOutputDirectory}</outputDirectory>
+              <includes>
+                <include>io/walrus/wal/SimulatedWal*</include>
+                <include>io/walrus/wal/sim/**</include>
+              </includes>
+              <excludes>
+                <exclude>**/*Test.class</exclude>
+                <exclude>**/*Test$*.class</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
