@@ -190,13 +190,32 @@ final class AppendQueue {
             return new AppendResult.Failed(
                     ErrorCode.NO_TOPIC, "unknown topic; create it with REGISTER first");
         }
+        AppendRequest request = append.request();
+        if (request.topicId() != 0 && request.topicId() != now.topicId()) {
+            return otherTopic(request.topicId(), now.topicId());
+        }
         if (append.number() < lastStored) {
             return overtaken();
         }
-        AppendRequest request = append.request();
         boolean isTooLate =
                 request.isForwarded() ? !leadsOrWillLead(request, now) : isClosed(request, now);
         return isTooLate ? NoLeaderFailure.of(request, now) : null;
+    }
+
+    /** Ids only rise, so a higher one belongs to a topic that this node does not know yet. */
+    private static AppendResult.Failed otherTopic(long expected, long found) {
+        String ids = "expected id %d, found %d".formatted(expected, found);
+        return expected < found
+                ? new AppendResult.Failed(
+                        ErrorCode.NO_TOPIC,
+                        "unknown topic: "
+                                + ids
+                                + ", so it was deleted and created again; nothing was stored")
+                : new AppendResult.Failed(
+                        ErrorCode.NO_LEADER,
+                        "this node does not know the topic yet: "
+                                + ids
+                                + "; nothing was stored, try again");
     }
 
     /**
@@ -265,7 +284,8 @@ final class AppendQueue {
     private static AppendResult resultOf(Route.Remote leader, Reply reply) {
         if (reply instanceof Reply.Place place) {
             return new AppendResult.Stored(
-                    new SegmentId(leader.segment().topic(), place.segment()), place.offset());
+                    new SegmentId(leader.segment().topic().name(), place.segment()),
+                    place.offset());
         }
         if (reply instanceof Reply.Err err) {
             return new AppendResult.Failed(err.code(), err.message());

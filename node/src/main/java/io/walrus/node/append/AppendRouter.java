@@ -109,7 +109,7 @@ public final class AppendRouter {
                 return new Route.Sealing(segment);
             }
             if (last.leaderNode() != self.nodeId()) {
-                return new Route.Remote(segment.id(), last.leaderNode());
+                return new Route.Remote(segment, last.leaderNode());
             }
             return store.isWritable(segment)
                     ? new Route.Local(segment, last.epoch())
@@ -137,12 +137,12 @@ public final class AppendRouter {
             (first.isNone()
                             ? peers.append(
                                     node.get(),
-                                    leader.segment(),
+                                    leader.segment().id(),
                                     request.payloads(),
                                     request.isAtomic())
                             : peers.appendNumbered(
                                     node.get(),
-                                    leader.segment(),
+                                    leader.segment().id(),
                                     first.producer(),
                                     first.sequence(),
                                     request.payloads(),

@@ -12,13 +12,25 @@ import java.util.List;
  * @param isForwarded they are stored on this node or refused, never forwarded to another one
  * @param segment the only segment that may store them; 0: whichever is open
  * @param first the producer's number of the first entry, if it numbers them
+ * @param topicId the only incarnation of the topic that may store them; 0: whichever has the name
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
         boolean isAtomic,
         boolean isForwarded,
         int segment,
-        ProducerSequence first) {
+        ProducerSequence first,
+        long topicId) {
+
+    /** Entries for whichever topic has the name. */
+    public AppendRequest(
+            List<ByteBuffer> payloads,
+            boolean isAtomic,
+            boolean isForwarded,
+            int segment,
+            ProducerSequence first) {
+        this(payloads, isAtomic, isForwarded, segment, first, 0);
+    }
 
     /** Entries for whichever segment is open, which may be split where a segment is full. */
     public static AppendRequest of(List<ByteBuffer> payloads) {
@@ -43,6 +55,7 @@ public record AppendRequest(
                         isAtomic,
                         isForwarded,
                         segment,
-                        first.plus(done));
+                        first.plus(done),
+                        topicId);
     }
 }

@@ -71,7 +71,7 @@ class AppendQueueTest {
 
     @Test
     void aForwardedAppendWaitsForASegmentThatThisNodeDoesNotKnowYet() {
-        routing.route = new Route.Remote(FIRST.id(), 3);
+        routing.route = new Route.Remote(FIRST, 3);
         submitForwarded("a", 2);
         assertThat(told).isEmpty();
         routing.route = new Route.Local(SECOND, 2);
@@ -84,7 +84,7 @@ class AppendQueueTest {
     void aForwardedAppendForAClosedSegmentOrAnotherLeaderIsRefusedAtOnce() {
         routing.route = new Route.Local(SECOND, 2);
         submitForwarded("a", 1);
-        routing.route = new Route.Remote(SECOND.id(), 3);
+        routing.route = new Route.Remote(SECOND, 3);
         submitForwarded("b", 2);
         submitForwarded("c", 0);
         routing.route = new Route.Sealing(SECOND);
@@ -115,7 +115,7 @@ class AppendQueueTest {
                 .contains("segment 1 is closed", "last one is 2");
         assertThat(NoLeaderFailure.of(second, new Route.Opening(SECOND)).message())
                 .contains("segment 2 is being opened");
-        assertThat(NoLeaderFailure.of(second, new Route.Remote(SECOND.id(), 3)).message())
+        assertThat(NoLeaderFailure.of(second, new Route.Remote(SECOND, 3)).message())
                 .contains("segment 2 is led by node 3");
     }
 
@@ -144,7 +144,7 @@ class AppendQueueTest {
 
     @Test
     void aRefusedAppendFailsIfALaterOneWasStoredMeanwhile() {
-        routing.route = new Route.Remote(FIRST.id(), 3);
+        routing.route = new Route.Remote(FIRST, 3);
         submit("a");
         submit("b");
         routing.forwarded.get(0).accept(new ForwardedAppend(List.of(), 1, "no lease"));
@@ -173,6 +173,26 @@ class AppendQueueTest {
         assertThat(submit("b")).isFalse();
         assertThat(routing.written).containsExactly("a");
         assertThat(told).containsExactly("a stored");
+    }
+
+    @Test
+    void appendThatNamesItsTopicIsStoredInNoOther() {
+        routing.route = new Route.Opening(FIRST);
+        submitFor("old", TOPIC.id());
+        routing.route = new Route.Local(new StoredTopic("events", 9).segment(1), 2);
+        queue.flush();
+        submitFor("current", 9);
+        submitFor("unseen", 11);
+
+        assertThat(routing.written).containsExactly("current");
+        assertThat(told).containsExactly("old NO_TOPIC", "unseen NO_LEADER");
+    }
+
+    private void submitFor(String payload, long topicId) {
+        queue.submit(
+                new AppendRequest(bytes(payload), true, true, 1, ProducerSequence.NONE, topicId),
+                10,
+                listener(payload));
     }
 
     private boolean submit(String payload) {
