@@ -63,7 +63,8 @@ public sealed interface Command extends Request {
      *
      * @param topicId the {@code topic_id} that STATE returned; 0 for any
      * @param groupId the {@code group_id} that GROUP returned; 0 for any
-     * @param request any request about a topic, except an append, REGISTER and STATE
+     * @param request any request about a topic, except REGISTER, STATE and appends other than
+     *     APPENDP
      */
     record Pinned(long topicId, long groupId, OnTopic request) implements OnTopic {
         static final String PREFIX = "FOR";
@@ -77,7 +78,8 @@ public sealed interface Command extends Request {
             if (request instanceof Pinned
                     || request instanceof Register
                     || request instanceof State
-                    || request.verb().group() == Verb.Group.APPEND) {
+                    || (request.verb().group() == Verb.Group.APPEND
+                            && !(request instanceof AppendNumbered))) {
                 throw new IllegalArgumentException(
                         request.verb() + " cannot be sent with this prefix");
             }

@@ -11,6 +11,9 @@ public final class CommandWriter {
     /** The verb, six spaces, an int, two longs and the count of a batch. */
     private static final int NUMBERED_HEAD_BYTES_MAX = 7 + 6 + 10 + 19 + 19 + 4;
 
+    /** The word, two longs and three spaces. */
+    private static final int PREFIX_BYTES_MAX = 3 + 19 + 19 + 3;
+
     private static final int UTF8_BYTES_PER_CHAR_MAX = 3;
 
     private CommandWriter() {}
@@ -46,8 +49,9 @@ public final class CommandWriter {
 
     /** All but the entries. */
     private static long headBytesMax(Command command) {
-        if (command instanceof Command.AppendNumbered numbered) {
-            return NUMBERED_HEAD_BYTES_MAX + numbered.topic().length();
+        if (command.unpinned() instanceof Command.AppendNumbered numbered) {
+            int prefix = command instanceof Command.Pinned ? PREFIX_BYTES_MAX : 0;
+            return prefix + NUMBERED_HEAD_BYTES_MAX + (long) numbered.topic().length();
         }
         if (command instanceof Command.Auth auth) {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();

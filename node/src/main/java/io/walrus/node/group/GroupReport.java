@@ -35,8 +35,9 @@ public record GroupReport(
         boolean byKey) {
 
     /** As GROUP answers it. */
-    Reply toReply() {
-        return new Reply.Json(toJson().encode());
+    Reply toReply(GroupOfTopic ids) {
+        return new Reply.Json(
+                toJson().put("topic_id", ids.topic().id()).put("group_id", ids.id()).encode());
     }
 
     private JsonObject toJson() {

@@ -258,7 +258,8 @@ public final class Groups {
                 .thenCompose(
                         group ->
                                 command instanceof GroupCommand.State
-                                        ? report(group).thenApply(GroupReport::toReply)
+                                        ? report(group)
+                                                .thenApply(report -> report.toReply(group.group()))
                                         : group.answer(command, isConnected));
     }
 

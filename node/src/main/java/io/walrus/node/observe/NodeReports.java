@@ -180,6 +180,7 @@ public final class NodeReports {
         hello.put("auth", wantsToken);
         ArrayNode verbs = hello.putArray("verbs");
         server.verbs().forEach(verbs::add);
+        hello.putArray("prefixes").add("FOR");
         return text(hello);
     }
 

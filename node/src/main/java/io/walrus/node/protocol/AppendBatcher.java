@@ -34,10 +34,11 @@ final class AppendBatcher {
      *
      * @param segment the only segment that may store them; 0: whichever is open
      * @param producer the id of the producer that numbers them; -1: they have no numbers
+     * @param topicId the only incarnation of the topic that may store them; 0: any
      */
-    private record Destination(String topic, int segment, long producer) {
+    private record Destination(String topic, int segment, long producer, long topicId) {
         static Destination of(String topic, int segment) {
-            return new Destination(topic, segment, ProducerSequence.NONE.producer());
+            return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0);
         }
     }
 
@@ -72,7 +73,10 @@ final class AppendBatcher {
             } else if (request instanceof Command.BatchTo batch) {
                 sendAtomic(Destination.of(batch.topic(), batch.segment()), -1, batch.entries(), i);
             } else if (request instanceof Command.AppendNumbered numbered) {
-                addNumbered(numbered, i);
+                addNumbered(numbered, 0, i);
+            } else if (request instanceof Command.Pinned pinned
+                    && pinned.request() instanceof Command.AppendNumbered numbered) {
+                addNumbered(numbered, pinned.topicId(), i);
             } else {
                 settle.settle(
                         i,
@@ -84,8 +88,9 @@ final class AppendBatcher {
     }
 
     /** Single entries whose numbers follow each other travel together. */
-    private void addNumbered(Command.AppendNumbered numbered, int index) {
-        var to = new Destination(numbered.topic(), numbered.segment(), numbered.producer());
+    private void addNumbered(Command.AppendNumbered numbered, long topicId, int index) {
+        var to =
+                new Destination(numbered.topic(), numbered.segment(), numbered.producer(), topicId);
         if (numbered.entries().size() > 1) {
             sendAtomic(to, numbered.sequence(), numbered.entries(), index);
             return;
@@ -129,7 +134,8 @@ final class AppendBatcher {
             Destination to, long sequence, List<ByteBuffer> payloads, boolean isAtomic) {
         var first = new ProducerSequence(to.producer(), sequence);
         boolean isForwarded = isPeer || first.isNone() && to.segment() > 0;
-        return new AppendRequest(payloads, isAtomic, isForwarded, to.segment(), first);
+        return new AppendRequest(
+                payloads, isAtomic, isForwarded, to.segment(), first, to.topicId());
     }
 
     private static Reply replyOf(AppendResult result, int ahead, boolean asksPlace) {

@@ -7,7 +7,6 @@ import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
@@ -139,8 +138,8 @@ final class LocalSession {
     }
 
     private static boolean mayTakeLong(Request request) {
-        return request instanceof Command.Wait
-                || request instanceof GroupCommand.Take take && take.waitMillis() > 0;
+        return request instanceof Command command
+                && (command.verb() == Verb.WAIT || command.waitMillis() > 0);
     }
 
     /**
