@@ -4,6 +4,7 @@ import io.walrus.it.history.HistoryChecker.Report;
 import io.walrus.it.history.Operation.Get;
 import io.walrus.it.history.Operation.GetAnswer;
 import io.walrus.it.history.Operation.Put;
+import io.walrus.it.history.Operation.Scan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One cursor for all who use it: each entry once, forward only, nothing left out, no false EMPTY.
@@ -22,14 +25,21 @@ final class CursorCheck {
     private final String cursor;
     private final List<Get> byStart;
     private final List<Get> byEnd;
+    private final RetentionRules retention;
     private final Report report;
 
-    CursorCheck(TopicHistory topic, String cursor, List<Get> gets, Report report) {
+    CursorCheck(
+            TopicHistory topic,
+            String cursor,
+            List<Get> gets,
+            RetentionRules retention,
+            Report report) {
         this.topic = topic;
         this.cursor = cursor;
         this.byStart = gets;
         this.byEnd = new ArrayList<>(gets);
         byEnd.sort(Comparator.comparingLong(get -> get.call().endStamp()));
+        this.retention = retention;
         this.report = report;
     }
 
@@ -141,11 +151,9 @@ final class CursorCheck {
     private void leavesNothingOut() {
         Get witness = null;
         long horizon = 0;
-        Set<String> delivered = new HashSet<>();
-        int unknown = 0;
+        Set<String> delivered = deliveredBefore(Call.NEVER);
+        long unknown = unknownBefore(topic.span().to());
         for (Get get : byStart) {
-            TopicHistory.valueRead(get).ifPresent(delivered::add);
-            unknown += get.answer() instanceof GetAnswer.Unknown ? 1 : 0;
             long reached = horizonOf(get);
             if (reached > horizon) {
                 horizon = reached;
@@ -156,7 +164,8 @@ final class CursorCheck {
         for (Put put : topic.puts()) {
             if (put.isAcked()
                     && put.call().endStamp() < horizon
-                    && !delivered.contains(put.value())) {
+                    && !delivered.contains(put.value())
+                    && !mayBeRemoved(put)) {
                 missing.add(put);
             }
         }
@@ -173,13 +182,81 @@ final class CursorCheck {
         }
     }
 
+    /** Returns whether retention explains that the cursor skipped an entry. */
+    private boolean mayBeRemoved(Put put) {
+        Get passed =
+                byEnd.stream()
+                        .filter(get -> put.call().endStamp() < horizonOf(get))
+                        .findFirst()
+                        .orElseThrow();
+        return retention.maySkip(put, passed.call().endStamp(), existsSince())
+                && byStart.stream().noneMatch(get -> continuesSegment(get, put));
+    }
+
+    /** Retention removes whole segments, so the rest of a segment is removed with an entry. */
+    private boolean continuesSegment(Get get, Put skipped) {
+        Optional<Place> from = topic.placeOf(skipped.value());
+        Optional<Place> at = TopicHistory.valueRead(get).flatMap(topic::placeOf);
+        return from.isPresent()
+                && at.isPresent()
+                && at.get().segment() == from.get().segment()
+                && at.get().offset() > from.get().offset();
+    }
+
+    /** Checks that retention did not remove entries that it had to keep for this cursor. */
+    void keptUnread(Scan scan, List<Put> removed) {
+        long stamp = scan.call().endStamp();
+        long since = existsSince();
+        Set<String> delivered = deliveredBefore(stamp);
+        List<Put> unread =
+                removed.stream()
+                        .filter(put -> put.isAcked() && !delivered.contains(put.value()))
+                        .filter(put -> put.call().endedBefore(scan.call()))
+                        .filter(put -> !retention.mayRemove(put, stamp, since))
+                        .toList();
+        if (unread.size() > unknownBefore(stamp)) {
+            report.add(
+                    Defect.LOST,
+                    "retention removed %d entries that %s had not read"
+                            .formatted(unread.size(), title()),
+                    withWitness(unread, scan));
+        }
+    }
+
+    /** A cursor holds retention back once it has moved. */
+    private long existsSince() {
+        return byEnd.stream()
+                .filter(get -> get.answer() instanceof GetAnswer.Delivered)
+                .mapToLong(get -> get.call().endStamp())
+                .findFirst()
+                .orElse(Call.NEVER);
+    }
+
+    private Set<String> deliveredBefore(long stamp) {
+        return anyIncarnationBefore(stamp)
+                .flatMap(get -> TopicHistory.valueRead(get).stream())
+                .collect(Collectors.toSet());
+    }
+
+    private long unknownBefore(long stamp) {
+        return anyIncarnationBefore(stamp)
+                .filter(get -> get.answer() instanceof GetAnswer.Unknown)
+                .count();
+    }
+
+    /** A GET that overlaps a delete or is delayed past one may have moved this cursor too. */
+    private Stream<Get> anyIncarnationBefore(long stamp) {
+        return topic.whole().cursors().get(cursor).stream()
+                .filter(get -> get.call().startStamp() < stamp);
+    }
+
     private long horizonOf(Get get) {
         return get.answer() instanceof GetAnswer.Empty
                 ? get.call().startStamp()
                 : putOf(get).map(put -> put.call().startStamp()).orElse(0L);
     }
 
-    private static List<Operation> withWitness(List<Put> missing, Get witness) {
+    private static List<Operation> withWitness(List<Put> missing, Operation witness) {
         List<Operation> evidence =
                 new ArrayList<>(missing.subList(0, Math.min(10, missing.size())));
         evidence.add(witness);

@@ -18,6 +18,8 @@ public enum Defect {
     DELIVERED_TWICE(Guarantee.DELIVERED_ONCE),
     /** An entry that nobody wrote, or that was read before it was sent. */
     PHANTOM(Guarantee.READS_ARE_ACKED),
+    /** An entry of a deleted topic was read after its name had been created again. */
+    DELETED_CAME_BACK(Guarantee.READS_ARE_ACKED),
     /** An entry whose append was definitely refused. */
     REFUSED_YET_THERE(Guarantee.READS_ARE_ACKED),
     /**

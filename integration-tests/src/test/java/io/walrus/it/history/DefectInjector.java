@@ -2,6 +2,9 @@ package io.walrus.it.history;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
+import io.walrus.it.history.Operation.ChangeAnswer;
+import io.walrus.it.history.Operation.Create;
+import io.walrus.it.history.Operation.Delete;
 import io.walrus.it.history.Operation.Get;
 import io.walrus.it.history.Operation.GetAnswer;
 import io.walrus.it.history.Operation.PlacedValue;
@@ -152,6 +155,21 @@ final class DefectInjector {
                                                 get.cursor(),
                                                 new GetAnswer.Delivered(
                                                         "never written", Optional.empty()))));
+    }
+
+    Optional<History> deletedCameBack() {
+        Call delete = after(lastScan.call());
+        Call create = after(delete);
+        return anyOf(puts, Put::isAcked)
+                .map(
+                        put ->
+                                good.with(
+                                        new Delete(delete, new ChangeAnswer.Done()),
+                                        new Create(create, new ChangeAnswer.Done()),
+                                        new Read(
+                                                after(create),
+                                                placeInLastScan(put.value()),
+                                                new ReadAnswer.Found(put.value()))));
     }
 
     Optional<History> readBeforeItWasSent() {

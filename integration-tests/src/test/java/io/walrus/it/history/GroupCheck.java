@@ -4,15 +4,13 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.it.history.HistoryChecker.Report;
 import io.walrus.it.history.Operation.Put;
-import io.walrus.it.history.Operation.PutAnswer;
+import io.walrus.it.history.Operation.Scan;
 import io.walrus.it.history.Operation.Work;
 import io.walrus.it.history.Operation.WorkStep;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -21,19 +19,20 @@ import java.util.TreeMap;
  */
 final class GroupCheck {
     private final TopicHistory topic;
-    private final String group;
+    private final GroupHistory group;
     private final List<Work> byStart;
+    private final RetentionRules retention;
     private final Report report;
 
-    GroupCheck(TopicHistory topic, String group, List<Work> byStart, Report report) {
+    GroupCheck(TopicHistory topic, GroupHistory group, RetentionRules retention, Report report) {
         this.topic = topic;
         this.group = group;
-        this.byStart = byStart;
+        this.byStart = group.requests();
+        this.retention = retention;
         this.report = report;
     }
 
     void run() {
-        givesOutWhatWasWritten();
         doneNeverReturns();
         forgetsNothing();
         if (byStart.stream().anyMatch(work -> work.step() == WorkStep.IN_ORDER)) {
@@ -46,24 +45,20 @@ final class GroupCheck {
      * they are dead letters, whose time is not known.
      */
     private void keysWait() {
-        Map<String, Long> doneFrom = new HashMap<>();
         Map<String, List<Work>> taken = new HashMap<>();
         for (Work work : byStart) {
             for (String value : work.values()) {
                 if (work.step() == WorkStep.TAKEN) {
                     taken.computeIfAbsent(value, unseen -> new ArrayList<>()).add(work);
-                } else {
-                    boolean isDead = work.step() == WorkStep.DEAD;
-                    doneFrom.merge(value, isDead ? 0 : work.call().startStamp(), Math::min);
                 }
             }
         }
         for (List<String> sameKey : valuesByKey().values()) {
             for (int i = 1; i < sameKey.size(); i++) {
                 String earlier = sameKey.get(i - 1);
-                long from = doneFrom.getOrDefault(earlier, Call.NEVER);
+                long from = group.settledFrom(earlier);
                 for (Work work : taken.getOrDefault(sameKey.get(i), List.of())) {
-                    if (work.call().endStamp() < from) {
+                    if (work.call().endStamp() < from && !maySkip(topic.putOf(earlier), work)) {
                         report.add(
                                 Defect.KEY_OVERTAKEN,
                                 "%s gave out %s, and %s was not done"
@@ -92,31 +87,13 @@ final class GroupCheck {
         return byKey;
     }
 
-    private void givesOutWhatWasWritten() {
-        for (Work work : byStart) {
-            for (String value : work.values()) {
-                Put put = topic.putOf(value);
-                if (put == null) {
-                    report.add(
-                            Defect.PHANTOM,
-                            title() + " knows " + value + ", which nobody wrote",
-                            work);
-                } else if (put.answer() instanceof PutAnswer.Refused) {
-                    report.add(
-                            Defect.REFUSED_YET_THERE,
-                            title() + " knows " + value + ", which was refused",
-                            put,
-                            work);
-                }
-            }
-        }
-    }
-
     private void doneNeverReturns() {
         Map<String, Work> doneBy = new HashMap<>();
         for (Work work : byStart) {
             if (work.step() == WorkStep.ACKNOWLEDGED) {
-                work.values().forEach(value -> doneBy.merge(value, work, GroupCheck::firstToEnd));
+                work.values().stream()
+                        .filter(value -> !group.mayUseOldReceipt(work, value))
+                        .forEach(value -> doneBy.merge(value, work, GroupCheck::firstToEnd));
             }
         }
         for (Work work : byStart) {
@@ -141,17 +118,12 @@ final class GroupCheck {
 
     /** Where nothing is left, all that was acknowledged to its writer before is done or dead. */
     private void forgetsNothing() {
-        Set<String> settled = new HashSet<>();
-        for (Work work : byStart) {
-            if (work.step() != WorkStep.TAKEN) {
-                settled.addAll(work.values());
-            }
-        }
         for (Work end : byStart) {
             if (end.step() == WorkStep.NOTHING_LEFT) {
                 topic.puts().stream()
                         .filter(put -> put.isAcked() && put.call().endedBefore(end.call()))
-                        .filter(put -> !settled.contains(put.value()))
+                        .filter(put -> group.settledFrom(put.value()) == Call.NEVER)
+                        .filter(put -> !maySkip(put, end))
                         .forEach(
                                 put ->
                                         report.add(
@@ -166,7 +138,33 @@ final class GroupCheck {
         }
     }
 
+    private boolean maySkip(Put put, Work by) {
+        return retention.maySkip(put, by.call().endStamp(), group.existsSince());
+    }
+
+    /** Checks that retention did not remove entries that it had to keep for this group. */
+    void keptUnread(Scan scan, List<Put> removed) {
+        long stamp = scan.call().endStamp();
+        if (stamp > group.span().to()) {
+            return;
+        }
+        long since = group.existsSince();
+        for (Put put : removed) {
+            if (put.isAcked()
+                    && put.call().endedBefore(scan.call())
+                    && group.settledFrom(put.value()) > stamp
+                    && !retention.mayRemove(put, stamp, since)) {
+                report.add(
+                        Defect.LOST,
+                        "retention removed %s, which %s had not done"
+                                .formatted(put.value(), title()),
+                        put,
+                        scan);
+            }
+        }
+    }
+
     private String title() {
-        return "group " + group;
+        return "group " + group.name();
     }
 }

@@ -7,13 +7,14 @@ import java.util.List;
 /**
  * Says which promises a history breaks.
  *
- * <p>Pure; work grows as n log n. It raises no false alarm: whatever may have happened in the order
- * that the stamps leave open is allowed, an unknown append may be there once or not at all, an
- * unknown GET may have moved its cursor by one. So an empty answer does not prove the run right; a
- * run that ends with a {@link Operation.Scan} and with GETs until EMPTY gives it the most to see.
+ * <p>The checker is a pure function. It raises no false alarm: whatever may have happened in the
+ * order that the stamps leave open is allowed, an unknown append may be there once or not at all,
+ * an unknown GET may have moved its cursor by one. So an empty answer does not prove the run right;
+ * a run that ends with a {@link Operation.Scan} and with GETs until EMPTY gives it the most to see.
  *
- * <p>It takes for granted that each cursor starts at the first entry, and that nothing is deleted
- * or retired while the history runs.
+ * <p>It assumes that each cursor and each group starts at the first entry that is left. {@link
+ * Deletions} splits a topic's history into incarnations, and {@link RetentionRules} decides which
+ * entries may be missing from one.
  */
 public final class HistoryChecker {
     private HistoryChecker() {}
@@ -24,15 +25,41 @@ public final class HistoryChecker {
         for (TopicHistory topic : TopicHistory.split(history)) {
             Report report = new Report(topic.name(), violations);
             new SourceCheck(topic, report).run();
-            new PlaceCheck(topic, report).run();
-            new ScanCheck(topic, report).run();
-            topic.cursors()
-                    .forEach((name, gets) -> new CursorCheck(topic, name, gets, report).run());
-            topic.groups().forEach((name, work) -> new GroupCheck(topic, name, work, report).run());
-            new RecoveryCheck(topic, history.marks(), report).run();
+            Deletions deletions = new Deletions(topic, history.marks());
+            deletions.checkNothingCameBack(report);
+            for (TopicHistory part : deletions.parts()) {
+                RetentionRules retention = new RetentionRules(part, deletions, history.marks());
+                checkIncarnation(part, deletions.groupsOf(part), retention, report);
+            }
+            new RecoveryCheck(topic, deletions, history.marks(), report).run();
         }
         violations.sort(Comparator.comparingLong(HistoryChecker::firstStamp));
         return List.copyOf(violations);
+    }
+
+    private static void checkIncarnation(
+            TopicHistory topic,
+            List<GroupHistory> groups,
+            RetentionRules retention,
+            Report report) {
+        new PlaceCheck(topic, retention, report).run();
+        List<CursorCheck> cursors = new ArrayList<>();
+        topic.cursors()
+                .forEach(
+                        (name, gets) ->
+                                cursors.add(new CursorCheck(topic, name, gets, retention, report)));
+        List<GroupCheck> groupChecks =
+                groups.stream()
+                        .map(group -> new GroupCheck(topic, group, retention, report))
+                        .toList();
+        new ScanCheck(topic, retention, report)
+                .run(
+                        (scan, removed) -> {
+                            cursors.forEach(cursor -> cursor.keptUnread(scan, removed));
+                            groupChecks.forEach(group -> group.keptUnread(scan, removed));
+                        });
+        cursors.forEach(CursorCheck::run);
+        groupChecks.forEach(GroupCheck::run);
     }
 
     private static long firstStamp(Violation violation) {

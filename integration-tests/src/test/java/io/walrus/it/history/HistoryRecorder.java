@@ -1,7 +1,12 @@
 package io.walrus.it.history;
 
+import io.walrus.it.history.Operation.ChangeAnswer;
+import io.walrus.it.history.Operation.Create;
+import io.walrus.it.history.Operation.Delete;
+import io.walrus.it.history.Operation.DeleteGroup;
 import io.walrus.it.history.Operation.Get;
 import io.walrus.it.history.Operation.GetAnswer;
+import io.walrus.it.history.Operation.Keep;
 import io.walrus.it.history.Operation.PlacedValue;
 import io.walrus.it.history.Operation.Put;
 import io.walrus.it.history.Operation.PutAnswer;
@@ -21,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -65,13 +71,62 @@ public final class HistoryRecorder {
     }
 
     public ReadCall read(int client, int node, String topic, Place place) {
-        return new ReadCall(
-                begin(
-                        client,
-                        node,
-                        topic,
-                        call -> new Read(call, place, new ReadAnswer.Failed("no answer"))),
-                place);
+        return read(new Open(client, node, topic, nextStamp.getAndIncrement()), place);
+    }
+
+    /**
+     * Begins a read that may be answered from any earlier state, such as a deleted incarnation on a
+     * node that is cut off. In contrast, {@link #read} must reflect every finished delete and
+     * create.
+     */
+    public ReadCall staleRead(int client, int node, String topic, Place place) {
+        return read(sinceTheBeginning(client, node, topic), place);
+    }
+
+    private ReadCall read(Open open, Place place) {
+        waiting.put(open, call -> new Read(call, place, new ReadAnswer.Failed("no answer")));
+        return new ReadCall(open, place);
+    }
+
+    /** Like {@link #state}, but the answer may be out of date as for {@link #staleRead}. */
+    public StateCall staleState(int client, int node, String topic) {
+        return new StateCall(sinceTheBeginning(client, node, topic));
+    }
+
+    /** A negative stamp is still unique, and makes the call overlap everything before it. */
+    private Open sinceTheBeginning(int client, int node, String topic) {
+        return new Open(client, node, topic, -nextStamp.getAndIncrement());
+    }
+
+    public ChangeCall create(int client, int node, String topic) {
+        return change(client, node, topic, Create::new);
+    }
+
+    /** Record each attempt separately, since a retry may delete the next incarnation. */
+    public ChangeCall delete(int client, int node, String topic) {
+        return change(client, node, topic, Delete::new);
+    }
+
+    public ChangeCall deleteGroup(int client, int node, String topic, String group) {
+        return change(client, node, topic, (call, answer) -> new DeleteGroup(call, group, answer));
+    }
+
+    private ChangeCall change(
+            int client, int node, String topic, BiFunction<Call, ChangeAnswer, Operation> kind) {
+        ChangeAnswer none = new ChangeAnswer.Unknown("no answer");
+        return new ChangeCall(begin(client, node, topic, call -> kind.apply(call, none)), kind);
+    }
+
+    /**
+     * Declares that retention may remove the oldest segments of a topic from now on, in this and in
+     * later incarnations. Call it before the rule is sent to the cluster.
+     *
+     * @param keepEntries how many of the newest entries must stay; 0 for a rule without that limit
+     * @param keepUnread whether entries must also stay until every cursor and group has passed them
+     */
+    public void retention(String topic, long keepEntries, boolean keepUnread) {
+        Open open = new Open(0, 0, topic, nextStamp.getAndIncrement());
+        answered.add(new Keep(open.until(nextStamp.getAndIncrement()), keepEntries, keepUnread));
     }
 
     /** A scan that is not answered leaves no trace. */
@@ -168,6 +223,33 @@ public final class HistoryRecorder {
 
         private void end(PutAnswer outcome) {
             answer(open, call -> new Put(call, value, outcome));
+        }
+    }
+
+    /** A create or a delete in flight. Answer it once, from any thread. */
+    public final class ChangeCall {
+        private final Open open;
+        private final BiFunction<Call, ChangeAnswer, Operation> kind;
+
+        private ChangeCall(Open open, BiFunction<Call, ChangeAnswer, Operation> kind) {
+            this.open = open;
+            this.kind = kind;
+        }
+
+        public void done() {
+            end(new ChangeAnswer.Done());
+        }
+
+        public void refused(String why) {
+            end(new ChangeAnswer.Refused(why));
+        }
+
+        public void unknown(String why) {
+            end(new ChangeAnswer.Unknown(why));
+        }
+
+        private void end(ChangeAnswer outcome) {
+            answer(open, call -> kind.apply(call, outcome));
         }
     }
 

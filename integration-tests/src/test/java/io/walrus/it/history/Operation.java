@@ -14,6 +14,10 @@ public sealed interface Operation {
         boolean isAcked() {
             return answer instanceof PutAnswer.Acked;
         }
+
+        Put withoutPlace() {
+            return isAcked() ? new Put(call, value, new PutAnswer.Acked(Optional.empty())) : this;
+        }
     }
 
     /**
@@ -43,6 +47,47 @@ public sealed interface Operation {
         public Work {
             values = List.copyOf(values);
         }
+    }
+
+    /** A request that creates or deletes something. */
+    sealed interface Change extends Operation {
+        ChangeAnswer answer();
+
+        default boolean isDone() {
+            return answer() instanceof ChangeAnswer.Done;
+        }
+
+        default boolean isRefused() {
+            return answer() instanceof ChangeAnswer.Refused;
+        }
+    }
+
+    /** Creates the topic unless it exists. */
+    record Create(Call call, ChangeAnswer answer) implements Change {}
+
+    /** Deletes the topic with its cursors and groups. */
+    record Delete(Call call, ChangeAnswer answer) implements Change {}
+
+    /** Deletes a group. The next group with this name starts at the first entry. */
+    record DeleteGroup(Call call, String group, ChangeAnswer answer) implements Change {}
+
+    /**
+     * Declares a retention rule.
+     *
+     * @param entries how many of the newest entries it keeps
+     * @param unread whether it also keeps what a cursor or group has not passed
+     */
+    record Keep(Call call, long entries, boolean unread) implements Operation {}
+
+    /** The answer to a create or a delete. */
+    sealed interface ChangeAnswer {
+        record Done() implements ChangeAnswer {}
+
+        /** It did not happen and will not. */
+        record Refused(String why) implements ChangeAnswer {}
+
+        /** It may have happened, or may still happen before the next {@link Mark.MustWork}. */
+        record Unknown(String why) implements ChangeAnswer {}
     }
 
     /** What happens to the entries of a group. */

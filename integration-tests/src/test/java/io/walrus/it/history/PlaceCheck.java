@@ -1,6 +1,7 @@
 package io.walrus.it.history;
 
 import io.walrus.it.history.HistoryChecker.Report;
+import io.walrus.it.history.Operation.Put;
 import io.walrus.it.history.Operation.Read;
 import io.walrus.it.history.Operation.ReadAnswer;
 import io.walrus.it.history.Operation.SealSeen;
@@ -17,12 +18,14 @@ import java.util.Map;
  */
 final class PlaceCheck {
     private final TopicHistory topic;
+    private final RetentionRules retention;
     private final Report report;
     private final Map<Place, List<Sighting>> byPlace = new HashMap<>();
     private final Map<Long, SealSeen> sealBySegment = new HashMap<>();
 
-    PlaceCheck(TopicHistory topic, Report report) {
+    PlaceCheck(TopicHistory topic, RetentionRules retention, Report report) {
         this.topic = topic;
+        this.retention = retention;
         this.report = report;
         for (Sighting sighting : topic.sightings()) {
             byPlace.computeIfAbsent(sighting.place(), place -> new ArrayList<>()).add(sighting);
@@ -72,6 +75,7 @@ final class PlaceCheck {
         List<Sighting> sightings = byPlace.getOrDefault(read.place(), List.of());
         sightings.stream()
                 .filter(sighting -> sighting.proof().call().endedBefore(read.call()))
+                .filter(sighting -> !mayBeRemoved(sighting.value(), read))
                 .min(Comparator.comparingLong(sighting -> sighting.proof().call().endStamp()))
                 .ifPresent(
                         sighting -> {
@@ -92,6 +96,11 @@ final class PlaceCheck {
                                     sighting.proof(),
                                     read);
                         });
+    }
+
+    private boolean mayBeRemoved(String value, Read read) {
+        Put put = topic.putOf(value);
+        return put != null && retention.mayRemove(put, read.call().endStamp(), Call.NEVER);
     }
 
     private void countStays(SealSeen seal) {

@@ -1,6 +1,7 @@
 package io.walrus.it.history;
 
 import io.walrus.it.history.HistoryChecker.Report;
+import io.walrus.it.history.Operation.Change;
 import io.walrus.it.history.Operation.Get;
 import io.walrus.it.history.Operation.GetAnswer;
 import io.walrus.it.history.Operation.Put;
@@ -11,11 +12,13 @@ import java.util.List;
 /** After a fault is healed and the time to recover is over, calls succeed, and somebody writes. */
 final class RecoveryCheck {
     private final TopicHistory topic;
+    private final Deletions deletions;
     private final List<Mark> marks;
     private final Report report;
 
-    RecoveryCheck(TopicHistory topic, List<Mark> marks, Report report) {
+    RecoveryCheck(TopicHistory topic, Deletions deletions, List<Mark> marks, Report report) {
         this.topic = topic;
+        this.deletions = deletions;
         this.marks = marks;
         this.report = report;
     }
@@ -38,7 +41,7 @@ final class RecoveryCheck {
                 .filter(operation -> healed.stamp() < operation.call().startStamp())
                 .filter(operation -> operation.call().startStamp() < until)
                 .filter(operation -> until == Call.NEVER || operation.call().endStamp() < until)
-                .filter(RecoveryCheck::failed)
+                .filter(this::failed)
                 .findFirst()
                 .ifPresent(
                         operation ->
@@ -56,7 +59,7 @@ final class RecoveryCheck {
             before |= put.isAcked() && put.call().endStamp() < healed.stamp();
             after |= put.isAcked() && healed.stamp() < put.call().startStamp();
         }
-        if (before && !after) {
+        if (before && !after && !deletions.mayBeAbsentAtTheEnd()) {
             report.add(
                     Defect.NOT_RECOVERED,
                     "no append was acknowledged after " + healed.fault() + " was healed",
@@ -64,7 +67,15 @@ final class RecoveryCheck {
         }
     }
 
-    private static boolean failed(Operation operation) {
+    private boolean failed(Operation operation) {
+        if (operation instanceof Change change) {
+            // A refusal may only mean that the name exists already, or does not exist.
+            return !change.isDone() && !change.isRefused();
+        }
+        return failedOnEntries(operation) && !deletions.mayBeAbsent(operation.call());
+    }
+
+    private static boolean failedOnEntries(Operation operation) {
         if (operation instanceof Put put) {
             return !put.isAcked();
         }

@@ -11,27 +11,64 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /** A walk over the topic finds all that was acknowledged or read before it, dense and in order. */
 final class ScanCheck {
     private final TopicHistory topic;
+    private final RetentionRules retention;
     private final Report report;
 
-    ScanCheck(TopicHistory topic, Report report) {
+    ScanCheck(TopicHistory topic, RetentionRules retention, Report report) {
         this.topic = topic;
+        this.retention = retention;
         this.report = report;
     }
 
-    void run() {
+    /**
+     * @param onRemoved receives each scan with the entries that it missed because of retention
+     */
+    void run(BiConsumer<Scan, List<Put>> onRemoved) {
         for (Scan scan : topic.scans()) {
             Set<String> found = new HashSet<>();
             scan.entries().forEach(entry -> found.add(entry.value()));
+            List<Put> removed = removedPrefix(scan, found);
+            onRemoved.accept(scan, removed);
+            removed.forEach(put -> found.add(put.value()));
             findsWhatWasAcked(scan, found);
             findsWhatWasRead(scan, found);
             isDense(scan);
             sealedSegmentsAreFull(scan);
         }
         isInOrder();
+    }
+
+    /** Returns the missing entries that may have been in segments that retention removed. */
+    private List<Put> removedPrefix(Scan scan, Set<String> found) {
+        if (!retention.mayHaveShortened(scan)) {
+            return List.of();
+        }
+        List<Put> kept =
+                found.stream()
+                        .map(topic::putOf)
+                        .filter(put -> put != null && put.isAcked())
+                        .toList();
+        long firstAckStamp =
+                kept.stream().mapToLong(put -> put.call().endStamp()).min().orElse(Call.NEVER);
+        return topic.puts().stream()
+                .filter(put -> !found.contains(put.value()))
+                .filter(put -> put.call().startStamp() < firstAckStamp)
+                .filter(
+                        put ->
+                                topic.placeOf(put.value())
+                                        .map(place -> place.segment() < firstSegment(scan))
+                                        .orElse(true))
+                .filter(put -> retention.mayRemove(put, scan.call().endStamp(), Call.NEVER))
+                .toList();
+    }
+
+    private static long firstSegment(Scan scan) {
+        return scan.entries().isEmpty() ? Long.MAX_VALUE : scan.entries().get(0).place().segment();
     }
 
     private void findsWhatWasAcked(Scan scan, Set<String> found) {
@@ -102,6 +139,7 @@ final class ScanCheck {
             long count = countBySegment.getOrDefault(seal.segment(), 0L);
             if (seal.call().endedBefore(scan.call())
                     && count < seal.count()
+                    && !(seal.segment() < firstSegment(scan) && retention.mayHaveShortened(scan))
                     && reported.add(seal.segment())) {
                 report.add(
                         Defect.SEAL_CHANGED,

@@ -39,6 +39,10 @@ class SeededHistoryTest {
                         "nothingWhereSomethingIs",
                         DefectInjector::nothingWhereSomethingIs,
                         Defect.FALSE_EMPTY),
+                new Spoiling(
+                        "deletedCameBack",
+                        DefectInjector::deletedCameBack,
+                        Defect.DELETED_CAME_BACK),
                 new Spoiling("phantom", DefectInjector::phantom, Defect.PHANTOM),
                 new Spoiling(
                         "readBeforeItWasSent", DefectInjector::readBeforeItWasSent, Defect.PHANTOM),

@@ -5,6 +5,7 @@ import io.walrus.it.history.Operation.PlacedValue;
 import io.walrus.it.history.Operation.Put;
 import io.walrus.it.history.Operation.PutAnswer;
 import io.walrus.it.history.Operation.Scan;
+import io.walrus.it.history.Operation.Work;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -26,6 +27,8 @@ final class SourceCheck {
                 for (PlacedValue entry : scan.entries()) {
                     look(entry.value(), scan);
                 }
+            } else if (operation instanceof Work work) {
+                work.values().forEach(value -> look(value, work));
             }
         }
     }

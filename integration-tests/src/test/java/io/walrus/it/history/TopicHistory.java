@@ -10,6 +10,7 @@ import io.walrus.it.history.Operation.ReadAnswer;
 import io.walrus.it.history.Operation.Scan;
 import io.walrus.it.history.Operation.SealSeen;
 import io.walrus.it.history.Operation.Work;
+import io.walrus.it.history.Operation.WorkStep;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,9 +36,40 @@ final class TopicHistory {
     private final List<Operation> operations = new ArrayList<>();
     private final List<Sighting> sightings = new ArrayList<>();
     private final Map<String, TreeSet<Place>> placesByValue = new HashMap<>();
+    private final Span span;
+    private final TopicHistory whole;
 
     private TopicHistory(String name) {
         this.name = name;
+        this.span = Span.ALWAYS;
+        this.whole = this;
+    }
+
+    private TopicHistory(TopicHistory whole, Span span) {
+        this.name = whole.name;
+        this.span = span;
+        this.whole = whole;
+    }
+
+    /** Returns a history with only some of the operations, which must be ordered by their start. */
+    TopicHistory part(Span within, List<Operation> chosen) {
+        TopicHistory part = new TopicHistory(this, within);
+        chosen.forEach(part::add);
+        return part;
+    }
+
+    Span span() {
+        return span;
+    }
+
+    /** Returns the history of all incarnations of this topic's name. */
+    TopicHistory whole() {
+        return whole;
+    }
+
+    /** Returns the operations of one kind, ordered by their start. */
+    <T extends Operation> List<T> all(Class<T> kind) {
+        return operations.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
     static Collection<TopicHistory> split(History history) {
@@ -136,6 +168,17 @@ final class TopicHistory {
     Optional<Place> placeOf(String value) {
         TreeSet<Place> places = placesByValue.get(value);
         return places == null ? Optional.empty() : Optional.of(places.first());
+    }
+
+    /** Returns the values that a GET, a read, a scan or a TAKE found in the topic. */
+    static List<String> valuesRead(Operation operation) {
+        if (operation instanceof Scan scan) {
+            return scan.entries().stream().map(PlacedValue::value).toList();
+        }
+        if (operation instanceof Work work) {
+            return work.step() == WorkStep.TAKEN ? work.values() : List.of();
+        }
+        return valueRead(operation).map(List::of).orElse(List.of());
     }
 
     /** The value that a call returned, with or without its place. */
