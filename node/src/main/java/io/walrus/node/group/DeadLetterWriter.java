@@ -3,6 +3,8 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.DeadLetter;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.FailureLog;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,7 @@ final class DeadLetterWriter {
     private final PendingReader places;
     private final DeadLetters letters;
     private final LongSupplier clockMillis;
+    private final FailureLog failures;
 
     DeadLetterWriter(
             GroupOfTopic group,
@@ -34,6 +37,7 @@ final class DeadLetterWriter {
         this.places = places;
         this.letters = letters;
         this.clockMillis = clockMillis;
+        this.failures = new FailureLog(() -> "writing the dead letters of " + group);
     }
 
     /** An entry's deliveries, and why it is given up. */
@@ -52,11 +56,20 @@ final class DeadLetterWriter {
         var causes = new HashMap<Long, Cause>();
         long own = store.with(state -> takeOver(state, given, claim, reasons, causes));
         places.read(causes.keySet().stream().mapToLong(place -> place).toArray(), BYTES_MAX)
+                .thenCompose(found -> store.confirmed().thenApply(current -> found))
                 .thenCompose(
                         found ->
                                 letters.append(topicOfLetters(), lettersOf(found, causes))
                                         .thenAccept(stored -> remove(found, own)))
-                .whenComplete((done, failure) -> release(given, own));
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure == null) {
+                                failures.succeeded();
+                            } else {
+                                failures.failed(Refusals.of(failure).message());
+                            }
+                            release(given, own);
+                        });
     }
 
     private static long takeOver(

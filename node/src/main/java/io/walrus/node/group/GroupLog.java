@@ -87,6 +87,11 @@ final class GroupLog {
         return broken != null;
     }
 
+    /** The error for requests that a broken log did not take. */
+    synchronized RefusedException failure() {
+        return broken;
+    }
+
     /** Writes what waits, unless a write is in progress, which then goes on with it. */
     void flush() {
         List<Waiting> next = next();

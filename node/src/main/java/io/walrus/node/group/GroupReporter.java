@@ -31,6 +31,7 @@ final class GroupReporter {
         GroupOfTopic group = coordinator.group();
         TopicMetadata topic =
                 view.topic(group.topic().name())
+                        .filter(known -> known.id() == group.topic().id())
                         .orElseThrow(
                                 () ->
                                         new RefusedException(

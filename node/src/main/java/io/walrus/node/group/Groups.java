@@ -12,6 +12,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
@@ -128,20 +129,32 @@ public final class Groups {
 
     private CompletionStage<GroupCoordinator> load(TopicMetadata own, StoredTopic topic) {
         String name = GroupTopic.of(own.name()).orElseThrow().group();
-        var segment = new SegmentId(own.name(), own.lastSegment().number());
-        return new GroupLoader(metadata.view(), own, node.entries(StoredTopic.of(own)))
+        var segment = StoredSegment.of(own, own.lastSegment().number());
+        return new GroupLoader(
+                        metadata.view(),
+                        own,
+                        new CheckedEntries(node, metadata, StoredTopic.of(own)))
                 .load()
                 .thenApply(
                         state -> {
                             var log = new GroupLog(records -> append(segment, records));
-                            var store = new StoredState(log, state.orElse(null));
+                            var store =
+                                    new StoredState(
+                                            log,
+                                            state.orElse(null),
+                                            () ->
+                                                    node.leads(segment)
+                                                            && topic.isIn(metadata.view()));
                             log.flush();
                             log.stored().thenRun(() -> removeBefore(own));
                             return new GroupCoordinator(
                                     new GroupOfTopic(topic, name, own.id()),
                                     store,
-                                    () -> metadata.view().topic(topic.name()),
-                                    node.entries(topic),
+                                    () ->
+                                            metadata.view()
+                                                    .topic(topic.name())
+                                                    .filter(known -> known.id() == topic.id()),
+                                    new CheckedEntries(node, metadata, topic),
                                     new NodeDeadLetters(node, metadata, topic.name()),
                                     clockMillis);
                         });
@@ -158,15 +171,16 @@ public final class Groups {
         }
     }
 
-    private CompletionStage<AppendResult> append(SegmentId segment, List<Buffer> records) {
+    private CompletionStage<AppendResult> append(StoredSegment segment, List<Buffer> records) {
         var request =
                 new AppendRequest(
                         records.stream().map(Payloads::copyOf).toList(),
                         true,
                         true,
                         segment.number(),
-                        ProducerSequence.NONE);
-        return append(node, segment.topic(), request);
+                        ProducerSequence.NONE,
+                        segment.topic().id());
+        return append(node, segment.topic().name(), request);
     }
 
     /** Completes with the first failure, or with the last result if there is none. */
@@ -257,10 +271,40 @@ public final class Groups {
         return coordinator(own, StoredTopic.of(topic))
                 .thenCompose(
                         group ->
-                                command instanceof GroupCommand.State
-                                        ? report(group)
-                                                .thenApply(report -> report.toReply(group.group()))
-                                        : group.answer(command, isConnected));
+                                CompletableFuture.completedFuture(command)
+                                        .thenCompose(asked -> answer(group, asked, isConnected))
+                                        .exceptionallyCompose(failure -> refuse(group, failure)));
+    }
+
+    private CompletionStage<Reply> answer(
+            GroupCoordinator group, GroupCommand command, BooleanSupplier isConnected) {
+        if (!(command instanceof GroupCommand.State)) {
+            return group.answer(command, isConnected);
+        }
+        return report(group)
+                .thenCompose(
+                        report ->
+                                group.store()
+                                        .confirmed()
+                                        .exceptionallyCompose(Groups::unlessDiskIsFull)
+                                        .thenApply(current -> report.toReply(group.group())));
+    }
+
+    /** Retention asks for the positions of groups before it frees space, so GROUP must work. */
+    private static CompletionStage<Void> unlessDiskIsFull(Throwable failure) {
+        return Refusals.of(failure).code() == ErrorCode.STORAGE_FULL
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.failedStage(failure);
+    }
+
+    /** A final refusal, such as NO_GROUP, depends on the state just as a reply does. */
+    private static CompletionStage<Reply> refuse(GroupCoordinator group, Throwable failure) {
+        ErrorCode code = Refusals.of(failure).code();
+        return code.mayRetry() || code.mayHaveHappened()
+                ? CompletableFuture.failedStage(failure)
+                : group.store()
+                        .confirmed()
+                        .thenCompose(current -> CompletableFuture.failedStage(failure));
     }
 
     /**

@@ -81,6 +81,6 @@ final class NodeDeadLetters implements DeadLetters {
 
     @Override
     public EntrySource of(StoredTopic topic) {
-        return node.entries(topic);
+        return new CheckedEntries(node, metadata, topic);
     }
 }

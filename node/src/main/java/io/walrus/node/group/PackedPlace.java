@@ -1,6 +1,8 @@
 package io.walrus.node.group;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
 
 /**
  * The place of an entry as one number, which rises along the topic: the segment in the upper 31
@@ -14,8 +16,9 @@ final class PackedPlace {
 
     static long of(int segment, long offset) {
         if (offset > OFFSET_MAX) {
-            throw new IllegalArgumentException(
-                    "a group knows offsets up to %d within a segment; came: %d"
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "a group supports offsets up to %d within a segment, got %d"
                             .formatted(OFFSET_MAX, offset));
         }
         return (long) segment << Integer.SIZE | offset;

@@ -41,7 +41,7 @@ final class Redrive {
     CompletionStage<Integer> run() {
         return letters.find(store.with(state -> state.settings().deadLetters()))
                 .map(this::run)
-                .orElseGet(() -> CompletableFuture.completedStage(0));
+                .orElseGet(this::none);
     }
 
     private CompletionStage<Integer> run(StoredTopic topic) {
@@ -51,13 +51,17 @@ final class Redrive {
                 .thenCompose(
                         found -> {
                             if (found.entries().isEmpty()) {
-                                return CompletableFuture.completedStage(0);
+                                return none();
                             }
                             Map<Long, DeadLetter> own = ownOf(found);
                             long next = PackedPlace.of(found.next());
                             return store.with(state -> revive(state, topic, own, next))
                                     .thenCompose(this::orNext);
                         });
+    }
+
+    private CompletionStage<Integer> none() {
+        return store.confirmed().thenApply(current -> 0);
     }
 
     private CompletionStage<Integer> orNext(int count) {

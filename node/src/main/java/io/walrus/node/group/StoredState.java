@@ -5,26 +5,32 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group's state and the log that keeps it: changes are stored in the order in which they take
  * effect.
  *
  * <p>A change takes effect before it is stored. Nobody hears of it before, since each answer waits
- * for a record, and all before it are stored then. The lock guards the state; work under it neither
- * waits nor calls others.
+ * for a record, and all before it are stored then. Storing a record proves that this node is still
+ * the coordinator; an answer that stores none waits for {@link #confirmed} instead. The lock guards
+ * the state; work under it never waits.
  */
 final class StoredState {
 
     private final GroupLog log;
+    private final BooleanSupplier isCoordinator;
     private GroupState state;
 
     /**
      * @param state what was read back; null: the group is not created yet
+     * @param isCoordinator whether this node holds the lease of the log's segment at this moment
      */
-    StoredState(GroupLog log, GroupState state) {
+    StoredState(GroupLog log, @Nullable GroupState state, BooleanSupplier isCoordinator) {
         this.log = log;
+        this.isCoordinator = isCoordinator;
         this.state = state;
         if (state != null) {
             addSnapshot();
@@ -67,13 +73,34 @@ final class StoredState {
     /** Likewise. */
     CompletionStage<Void> change(GroupChange change) {
         if (change.places().length == 0) {
-            return log.stored();
+            return confirmed();
         }
         state.apply(change);
         return log.add(GroupRecords.of(change));
     }
 
-    /** Likewise for letters that were sent back. */
+    /**
+     * Completes when what was read from the state so far may be told: all earlier records are
+     * stored, and after that this node still holds the lease. Otherwise another coordinator may
+     * have changed the state, and the stage fails with an error that may be retried.
+     */
+    CompletionStage<Void> confirmed() {
+        return log.stored()
+                .handle(
+                        (stored, failure) -> {
+                            if (!isCoordinator.getAsBoolean()) {
+                                throw new RefusedException(
+                                        ErrorCode.NO_LEADER,
+                                        "this node does not hold the lease of the group's coordinator; try again");
+                            }
+                            if (failure != null) {
+                                throw log.failure();
+                            }
+                            return null;
+                        });
+    }
+
+    /** Like {@link #change}, for letters that were sent back. */
     CompletionStage<Void> add(RedrivenLetters.Batch batch) {
         state.letters().add(batch);
         return log.add(GroupRecords.of(batch));

@@ -73,8 +73,10 @@ final class GroupHandlers {
                 nameOf(topic, set),
                 reply -> {
                     Optional<TopicMetadata> own = metadata.view().topic(nameOf(topic, set));
-                    if (reply instanceof Reply.Err || own.isEmpty()) {
+                    if (reply instanceof Reply.Err) {
                         forwarder.answer(request, reply);
+                    } else if (own.isEmpty()) {
+                        forwarder.answer(request, changedMeanwhile(set));
                     } else {
                         toCoordinator(own.get(), topic, set, request);
                     }
@@ -124,10 +126,24 @@ final class GroupHandlers {
                 answer -> {
                     if (answer == TopicLookup.Answer.NOBODY_KNOWS) {
                         forwarder.answer(request, Refusals.unreachable());
+                        return;
+                    }
+                    Optional<TopicMetadata> own = metadata.view().topic(name);
+                    long meant = request.pin().groupId();
+                    if (meant != 0 && own.filter(found -> found.id() == meant).isEmpty()) {
+                        forwarder.answer(request, changedMeanwhile(command));
                     } else {
-                        metadata.view().topic(name).ifPresentOrElse(goOn, otherwise);
+                        own.ifPresentOrElse(goOn, otherwise);
                     }
                 });
+    }
+
+    /** The retry checks the request against the newer metadata. */
+    private static Reply changedMeanwhile(GroupCommand command) {
+        return new Reply.Err(
+                ErrorCode.NO_LEADER,
+                "group %s of %s was deleted during the request; try again"
+                        .formatted(command.group(), command.topic()));
     }
 
     private static String nameOf(TopicMetadata topic, GroupCommand command) {
