@@ -14,7 +14,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Reads a group's state from its own topic: the newest sealed segment in which it is complete.
  *
- * <p>The segments before that one are not needed any more: the next coordinator removes them.
+ * <p>The next coordinator removes the segments before its own. So a segment is passed over only if
+ * all its records were read and hold no complete state, never because it could not be read.
  */
 final class GroupLoader {
 
@@ -22,6 +23,7 @@ final class GroupLoader {
     private static final int BYTES_MAX = 4 << 20;
 
     private final ClusterMetadata view;
+    private final GroupOfTopic group;
     private final TopicMetadata topic;
     private final EntrySource records;
 
@@ -29,15 +31,18 @@ final class GroupLoader {
      * @param topic the group's own, as the view has it
      * @param records its entries
      */
-    GroupLoader(ClusterMetadata view, TopicMetadata topic, EntrySource records) {
+    GroupLoader(
+            ClusterMetadata view, GroupOfTopic group, TopicMetadata topic, EntrySource records) {
         this.view = view;
+        this.group = group;
         this.topic = topic;
         this.records = records;
     }
 
     /**
-     * The state; empty if the group was not created yet. Fails with {@code NO_LEADER} as long as
-     * the replicas have not agreed on what an earlier segment has.
+     * The state; empty if the group was not created yet. Fails with {@code NO_LEADER} while a
+     * segment is not sealed or cannot be read to its end, and with {@code GONE} if the newest state
+     * is lost.
      */
     CompletionStage<Optional<GroupState>> load() {
         return before(topic.lastSegment().number());
@@ -46,21 +51,27 @@ final class GroupLoader {
     private CompletionStage<Optional<GroupState>> before(int number) {
         Optional<SegmentMetadata> known = topic.segment(number - 1);
         if (known.isEmpty()) {
-            return CompletableFuture.completedStage(Optional.empty());
+            return topic.firstSegment().baseOffset().orElse(-1) == 0
+                    ? CompletableFuture.completedStage(Optional.empty())
+                    : lost(
+                            "the remaining segments of %s hold no complete state"
+                                    .formatted(topic.name()));
         }
         SegmentMetadata segment = known.get();
-        if (segment.isSealedEmpty() || segment.isLost(view)) {
-            return before(number - 1);
+        if (segment.isLost(view)) {
+            return lost(
+                    "segment %d of %s was held by nodes %s, which left the cluster or lost their data"
+                            .formatted(segment.number(), topic.name(), segment.replicas()));
         }
         if (segment.state() != SegmentState.SEALED) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.NO_LEADER,
-                            "the replicas of segment %d of %s agree on what it has; try again"
-                                    .formatted(segment.number(), topic.name())));
+            return retry(
+                    "segment %d of %s is not sealed yet".formatted(segment.number(), topic.name()));
         }
         var replay = new GroupReplay();
-        return readAll(new CursorPosition(segment.number(), 0), replay)
+        return readAll(
+                        new CursorPosition(segment.number(), 0),
+                        segment.count().orElseThrow(),
+                        replay)
                 .thenCompose(
                         read ->
                                 replay.state().isPresent()
@@ -68,16 +79,43 @@ final class GroupLoader {
                                         : before(number - 1));
     }
 
-    private CompletionStage<Void> readAll(CursorPosition from, GroupReplay replay) {
-        return records.read(from, RECORDS_MAX, BYTES_MAX)
+    private CompletionStage<Void> readAll(CursorPosition from, long count, GroupReplay replay) {
+        if (from.offset() >= count) {
+            return CompletableFuture.completedStage(null);
+        }
+        return records.read(from, (int) Math.min(RECORDS_MAX, count - from.offset()), BYTES_MAX)
                 .thenCompose(
                         found -> {
-                            boolean isBehind = found.from().segment() != from.segment();
-                            if (isBehind || found.entries().isEmpty()) {
-                                return CompletableFuture.completedStage(null);
+                            if (!found.from().equals(from) || found.entries().isEmpty()) {
+                                return retry(
+                                        "expected %d records in segment %d of %s, but could read only %d"
+                                                .formatted(
+                                                        count,
+                                                        from.segment(),
+                                                        topic.name(),
+                                                        from.offset()));
                             }
                             found.entries().forEach(replay::add);
-                            return readAll(found.next(), replay);
+                            return readAll(found.next(), count, replay);
                         });
+    }
+
+    private <T> CompletionStage<T> retry(String cause) {
+        return CompletableFuture.failedStage(
+                new RefusedException(
+                        ErrorCode.NO_LEADER,
+                        "the state of %s is not available yet: %s; try again"
+                                .formatted(group, cause)));
+    }
+
+    private <T> CompletionStage<T> lost(String cause) {
+        String names = group.topic().name() + " " + group.name();
+        return CompletableFuture.failedStage(
+                new RefusedException(
+                        ErrorCode.GONE,
+                        ("the state of %s is lost: %s. The topic's entries are not affected. Run"
+                                        + " 'walrus group delete %s --yes', then 'walrus group create %s'"
+                                        + " with --from set to where the workers should resume")
+                                .formatted(group, cause, names, names)));
     }
 }

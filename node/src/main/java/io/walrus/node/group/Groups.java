@@ -19,6 +19,7 @@ import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.FailureLog;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The groups whose coordinator this node is: those whose own topic has its open segment here.
@@ -82,6 +84,7 @@ public final class Groups {
     private final Node node;
     private final LongSupplier clockMillis;
     private final Map<StoredTopic, Term> terms = new ConcurrentHashMap<>();
+    private final Map<StoredTopic, FailureLog> failedLoads = new ConcurrentHashMap<>();
 
     /**
      * @param clockMillis a wall clock
@@ -128,13 +131,16 @@ public final class Groups {
     }
 
     private CompletionStage<GroupCoordinator> load(TopicMetadata own, StoredTopic topic) {
-        String name = GroupTopic.of(own.name()).orElseThrow().group();
+        var group =
+                new GroupOfTopic(topic, GroupTopic.of(own.name()).orElseThrow().group(), own.id());
         var segment = StoredSegment.of(own, own.lastSegment().number());
         return new GroupLoader(
                         metadata.view(),
+                        group,
                         own,
                         new CheckedEntries(node, metadata, StoredTopic.of(own)))
                 .load()
+                .whenComplete((state, failure) -> logLoad(own, group, failure))
                 .thenApply(
                         state -> {
                             var log = new GroupLog(records -> append(segment, records));
@@ -146,9 +152,11 @@ public final class Groups {
                                                     node.leads(segment)
                                                             && topic.isIn(metadata.view()));
                             log.flush();
-                            log.stored().thenRun(() -> removeBefore(own));
+                            if (state.isPresent()) {
+                                log.stored().thenRun(() -> removeBefore(own));
+                            }
                             return new GroupCoordinator(
-                                    new GroupOfTopic(topic, name, own.id()),
+                                    group,
                                     store,
                                     () ->
                                             metadata.view()
@@ -158,6 +166,20 @@ public final class Groups {
                                     new NodeDeadLetters(node, metadata, topic.name()),
                                     clockMillis);
                         });
+    }
+
+    /** Waiting for the replicas to seal a segment is part of every failover, and is not logged. */
+    private void logLoad(TopicMetadata own, GroupOfTopic group, @Nullable Throwable failure) {
+        if (failure == null) {
+            Optional.ofNullable(failedLoads.remove(StoredTopic.of(own)))
+                    .ifPresent(FailureLog::succeeded);
+        } else if (!Refusals.of(failure).code().mayRetry()
+                || own.segments().stream().noneMatch(one -> one.state() == SegmentState.SEALING)) {
+            failedLoads
+                    .computeIfAbsent(
+                            StoredTopic.of(own), key -> new FailureLog(() -> "loading " + group))
+                    .failed(Refusals.of(failure).message());
+        }
     }
 
     /** The open segment begins with the whole state, which is stored. */
@@ -233,6 +255,7 @@ public final class Groups {
     public void monitor() {
         ClusterMetadata view = metadata.view();
         terms.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
+        failedLoads.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
         terms.values().forEach(term -> term.loaded().ifPresent(GroupCoordinator::rest));
         List<TopicMetadata> own =
                 view.topics().values().stream()

@@ -1,0 +1,81 @@
+package io.walrus.node.group;
+
+import static io.walrus.node.group.DeposedCoordinatorTest.assertRefused;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** State that cannot be read is never replaced by an older or an empty one. */
+class GroupLoaderTest {
+
+    private final OneGroup group = new OneGroup();
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void shortCopyIsRetriedAndNothingIsRemoved(int recordsLeft) {
+        finishOneEntry();
+        group.failOver(1);
+        List<Buffer> copy = group.segment(group.own(), 1);
+        List<Buffer> all = List.copyOf(copy);
+        copy.subList(recordsLeft, copy.size()).clear();
+
+        assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_LEADER);
+        assertThat(group.metadata.proposed()).isEmpty();
+
+        copy.clear();
+        copy.addAll(all);
+        assertThat(group.take(1)).isEmpty();
+        assertThat(group.metadata.proposed())
+                .hasExactlyElementsOfTypes(MetadataCommand.RemoveSegments.class);
+    }
+
+    @Test
+    void lostSegmentIsReportedAndTheOlderOneIsKept() {
+        finishOneEntry();
+        group.failOver(2);
+        group.segment(group.own(), 2).addAll(group.segment(group.own(), 1));
+        group.failOver(1);
+        group.apply(new MetadataCommand.RemoveNode(2, "store-2"));
+
+        Reply reply = group.ask(OneGroup.takeCommand(1));
+
+        assertRefused(reply, ErrorCode.GONE);
+        assertThat(((Reply.Err) reply).message()).contains("walrus group delete t g --yes");
+        assertRefused(group.set(0), ErrorCode.GONE);
+        assertThat(group.metadata.proposed()).isEmpty();
+    }
+
+    /** A power cut without fsync can empty a segment after its predecessor was removed. */
+    @Test
+    void stateThatOnlyRemovedSegmentsHadIsReportedAsLost() {
+        finishOneEntry();
+        group.failOver(1);
+        group.take(1);
+        assertThat(group.own().firstSegment().number()).isEqualTo(2);
+        group.segment(group.own(), 2).clear();
+        group.failOver(1);
+
+        assertRefused(group.set(0), ErrorCode.GONE);
+    }
+
+    @Test
+    void groupWhoseCreationWasInterruptedCanBeCreated() {
+        group.failOver(1);
+
+        assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_GROUP);
+        assertThat(group.set(0)).isEqualTo(Reply.ok());
+    }
+
+    private void finishOneEntry() {
+        group.set(0);
+        group.put("a");
+        group.acknowledge(group.take(1));
+    }
+}
