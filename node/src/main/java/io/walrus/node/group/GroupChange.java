@@ -30,13 +30,15 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
          * key another entry has waits for that instead.
          */
         TAKE,
-        /** Done for good. */
+        /**
+         * Done for good. An entry that is not pending may have a letter, which no longer counts.
+         */
         ACKNOWLEDGE,
         /** Given back by their worker. */
         GIVE_BACK,
         /** Kept by their worker for longer. */
         EXTEND,
-        /** Moved to the topic of dead letters. */
+        /** Moved to the topic of dead letters. In a snapshot, it lists those that are there. */
         BURY,
         /** Back from there, as if they had never been delivered. */
         REVIVE,

@@ -3,10 +3,13 @@ package io.walrus.node.group;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,18 +110,40 @@ final class GroupCoordinator {
                 set instanceof GroupCommand.SetByKey);
     }
 
-    /** Also for entries whose time was up: the work is done, whoever has them now. */
+    /** Also for entries that timed out or became dead letters: the work is done. */
     private CompletionStage<Void> acknowledge(List<Receipt> receipts) {
         long now = clockMillis.getAsLong();
-        return store.with(
-                state ->
-                        store.change(
-                                Kind.ACKNOWLEDGE,
-                                state.isByKey() ? now : 0,
-                                receipts.stream()
-                                        .mapToLong(GroupCoordinator::placeOf)
-                                        .filter(state::mayBeDone)
-                                        .toArray()));
+        long[] places = receipts.stream().mapToLong(GroupCoordinator::placeOf).toArray();
+        return store.with(state -> acknowledge(state, places, now));
+    }
+
+    private CompletionStage<Void> acknowledge(GroupState state, long[] places, long now) {
+        long[] withLetter =
+                Arrays.stream(places)
+                        .filter(place -> state.mayBeDead(place) || state.mayBeDying(place, now))
+                        .distinct()
+                        .toArray();
+        CompletionStage<Void> stored =
+                store.change(
+                        Kind.ACKNOWLEDGE,
+                        state.isByKey() ? now : 0,
+                        Arrays.stream(places).filter(state::mayBeDone).distinct().toArray());
+        if (withLetter.length == 0) {
+            return stored;
+        }
+        if (state.buriedEntries().acknowledgedCount() < BuriedEntries.PLACES_MAX) {
+            // None of them is pending any more, so this record voids their letters.
+            return store.change(Kind.ACKNOWLEDGE, 0, withLetter);
+        }
+        return stored.thenRun(
+                () -> {
+                    throw new RefusedException(
+                            ErrorCode.AT_LIMIT,
+                            ("%s remembers at most %d dead letters that were acknowledged late, so %d"
+                                            + " of these entries may be redriven; the others are done. Run"
+                                            + " 'walrus group redrive' to make room, and hold entries for longer")
+                                    .formatted(group, BuriedEntries.PLACES_MAX, withLetter.length));
+                });
     }
 
     /** Completes with the receipts of entries that the worker did not have any more. */

@@ -8,7 +8,7 @@ package io.walrus.node.group;
  * @param returned entries that were given back, or sent back from the dead letters, and that nobody
  *     has taken again
  * @param redelivered pending entries that were delivered more than once
- * @param deadLetters entries that became dead letters and were not sent back
+ * @param deadLetters entries that became dead letters and were neither sent back nor acknowledged
  * @param first the packed place of the first entry that is not done
  */
 record GroupCounts(

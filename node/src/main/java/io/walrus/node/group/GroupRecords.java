@@ -3,6 +3,7 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.StoredTopic;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 
@@ -12,7 +13,8 @@ import java.util.List;
  *
  * <pre>
  *  1  snapshot   settings, next, buried, revived, redriven, count of pending entries; 1 if in order by key, else 0;
- *                count of further records (3 and 5) that belong to it. Trailing zeros of these two are left out
+ *                count of further records (3 and 5) that belong to it; the place before which dead letters are not
+ *                listed, unless buried is 0. Without that, trailing zeros of the two before it are left out
  *  2  pending    count, and for each: place - the one before, due - the one before, deliveries and who has it;
  *                in order by key also the key
  *  3  change     kind, due, count, and for each: place - the one before; then the keys, if there are any
@@ -117,11 +119,15 @@ final class GroupRecords {
         VarBytes.append(head, state.redriven());
         VarBytes.append(head, state.pending().size());
         List<Buffer> further = further(state);
-        if (state.isByKey() || !further.isEmpty()) {
+        boolean hasBuried = state.buried() > 0;
+        if (state.isByKey() || !further.isEmpty() || hasBuried) {
             VarBytes.append(head, state.isByKey() ? 1 : 0);
         }
-        if (!further.isEmpty()) {
+        if (!further.isEmpty() || hasBuried) {
             VarBytes.append(head, further.size());
+        }
+        if (hasBuried) {
+            VarBytes.append(head, state.buriedEntries().unlistedBefore());
         }
         records.add(head);
         var rows = new PendingWriter(records, state.pending());
@@ -138,7 +144,17 @@ final class GroupRecords {
         state.exempt()
                 .forEach((place, count) -> records.add(of(GroupChange.Kind.EXEMPT, count, place)));
         state.letters().batches().forEach(batch -> records.add(of(batch)));
+        // Earlier releases ignore these two changes for entries that are not pending.
+        addAll(records, GroupChange.Kind.BURY, state.buriedEntries().dead());
+        addAll(records, GroupChange.Kind.ACKNOWLEDGE, state.buriedEntries().acknowledged());
         return records;
+    }
+
+    private static void addAll(List<Buffer> records, GroupChange.Kind kind, long[] places) {
+        for (int from = 0; from < places.length; from += PENDING_MAX) {
+            int to = Math.min(places.length, from + PENDING_MAX);
+            records.add(of(new GroupChange(kind, 0, Arrays.copyOfRange(places, from, to))));
+        }
     }
 
     private static Buffer of(GroupChange.Kind kind, long count, long place) {

@@ -45,6 +45,10 @@ final class GroupReplay {
         state =
                 new GroupState(
                         settings, next, buried, revived, redriven, new PendingEntries(isByKey));
+        if (buried > 0) {
+            // An earlier release lists none of its dead letters.
+            state.buriedEntries().markUnlistedBefore(in.isAtEnd() ? next : in.number());
+        }
     }
 
     private void addPending(VarBytes.Reader in) {

@@ -11,7 +11,7 @@ import io.walrus.protocol.Reply;
  * @param taken entries that workers have
  * @param overdue entries whose worker's time is up
  * @param redelivered entries not done that were delivered more than once
- * @param deadLetters entries that became dead letters and were not sent back
+ * @param deadLetters entries that became dead letters and were neither sent back nor acknowledged
  * @param missed entries that retention removed before a worker took them
  * @param oldestMillis the age of the oldest entry that is not done; 0 if there is none
  * @param segment with {@code offset} the place of the first entry that is not done

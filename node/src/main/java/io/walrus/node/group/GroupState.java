@@ -33,6 +33,7 @@ final class GroupState {
 
     private final PendingEntries pending;
     private final RedrivenLetters letters = new RedrivenLetters();
+    private final BuriedEntries buriedEntries = new BuriedEntries();
     private final Map<Long, Integer> exempt = new HashMap<>();
     private GroupSettings settings;
     private long next;
@@ -81,7 +82,11 @@ final class GroupState {
                 pending.put(place, key, dueMillis, times, isDelivered);
                 next = Math.max(next, place + 1);
             }
-            case ACKNOWLEDGE -> remove(place, dueMillis);
+            case ACKNOWLEDGE -> {
+                if (!remove(place, dueMillis) && buriedEntries.acknowledge(place)) {
+                    revived = Math.min(buried, revived + 1);
+                }
+            }
             case GIVE_BACK -> {
                 if (pending.contains(place)) {
                     pending.put(place, dueMillis, pending.deliveries(place), false);
@@ -92,11 +97,15 @@ final class GroupState {
                     pending.setDue(place, dueMillis);
                 }
             }
-            case BURY -> buried += remove(place, dueMillis) ? 1 : 0;
+            case BURY -> {
+                buried += remove(place, dueMillis) ? 1 : 0;
+                buriedEntries.add(place);
+            }
             case REVIVE -> {
                 // An entry may have two letters.
                 revived = Math.min(buried, revived + (pending.contains(place) ? 0 : 1));
                 exempt.remove(place);
+                buriedEntries.revive(place);
                 pending.put(place, key, dueMillis, 0, false);
             }
             case REDRIVEN -> redriven = place;
@@ -150,6 +159,10 @@ final class GroupState {
         return letters;
     }
 
+    BuriedEntries buriedEntries() {
+        return buriedEntries;
+    }
+
     /** Old letters, which have no group id, were sent back up to this packed place. */
     long redriven() {
         return redriven;
@@ -160,7 +173,7 @@ final class GroupState {
         return buried;
     }
 
-    /** Dead letters that were sent back, ever. */
+    /** Dead letters that were sent back or acknowledged, ever. */
     long revived() {
         return revived;
     }
@@ -247,7 +260,23 @@ final class GroupState {
 
     /** Whether some worker may have had the entry, and nobody has finished it. */
     boolean mayBeDone(long place) {
-        return pending.contains(place) && pending.dueMillis(place) != PendingEntries.BLOCKED;
+        return pending.contains(place)
+                && (pending.dueMillis(place) != PendingEntries.BLOCKED
+                        || letters.letterOf(place).isPresent());
+    }
+
+    /** Whether the entry may be a dead letter now. */
+    boolean mayBeDead(long place) {
+        return !pending.contains(place) && buriedEntries.mayBeDead(place);
+    }
+
+    /** Whether this coordinator or an earlier one may have begun to write the entry's letter. */
+    boolean mayBeDying(long place, long nowMillis) {
+        if (!pending.contains(place) || !isExhausted(place)) {
+            return false;
+        }
+        long due = pending.dueMillis(place);
+        return !pending.isHeld(place) || due <= nowMillis || due > CLAIMS;
     }
 
     /** Whether the worker that got the entry with that delivery still has it. */

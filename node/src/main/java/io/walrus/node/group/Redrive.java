@@ -41,17 +41,18 @@ final class Redrive {
     CompletionStage<Integer> run() {
         return letters.find(store.with(state -> state.settings().deadLetters()))
                 .map(this::run)
-                .orElseGet(this::none);
+                .orElseGet(() -> none(acknowledgedCount()));
     }
 
     private CompletionStage<Integer> run(StoredTopic topic) {
         long from = store.with(state -> state.letters().next(topic));
+        int acknowledged = acknowledgedCount();
         return letters.of(topic)
                 .read(PackedPlace.position(from), LETTERS_MAX, BYTES_MAX)
                 .thenCompose(
                         found -> {
                             if (found.entries().isEmpty()) {
-                                return none();
+                                return none(acknowledged);
                             }
                             Map<Long, DeadLetter> own = ownOf(found);
                             long next = PackedPlace.of(found.next());
@@ -60,7 +61,19 @@ final class Redrive {
                         });
     }
 
-    private CompletionStage<Integer> none() {
+    private int acknowledgedCount() {
+        return store.with(state -> state.buriedEntries().acknowledgedCount());
+    }
+
+    /** All letters are passed, unless an entry was acknowledged during the last read. */
+    private CompletionStage<Integer> none(int acknowledgedBefore) {
+        store.with(
+                state -> {
+                    if (state.buriedEntries().acknowledgedCount() == acknowledgedBefore) {
+                        state.buriedEntries().forgetAcknowledged();
+                    }
+                    return null;
+                });
         return store.confirmed().thenApply(current -> 0);
     }
 
@@ -82,7 +95,7 @@ final class Redrive {
         own.forEach(
                 (at, letter) -> {
                     if (at >= from
-                            && placeOf(letter) < state.next()
+                            && isUnfinished(state, placeOf(letter))
                             && (letter.groupId() != 0 || mayBeDead(state, at))) {
                         places.putIfAbsent(placeOf(letter), at);
                     }
@@ -90,6 +103,13 @@ final class Redrive {
         store.change(revival(places.values().stream().map(own::get).toList(), state.isByKey()));
         return store.add(new RedrivenLetters.Batch(topic, Math.max(from, next), places))
                 .thenApply(stored -> places.size());
+    }
+
+    /**
+     * A pending entry has a letter if its coordinator has not stored the move yet, or never did.
+     */
+    private static boolean isUnfinished(GroupState state, long place) {
+        return state.pending().contains(place) || state.mayBeDead(place);
     }
 
     /** An old letter has no group id, so it may be that of a deleted group. */
