@@ -3,6 +3,7 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class GroupLog {
 
     private final Segment segment;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
-    private boolean isWriting;
+    private final SerialTask writing = new SerialTask(this::writeNext);
     private RefusedException broken;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
     private long bytes;
@@ -92,38 +93,49 @@ final class GroupLog {
         return broken;
     }
 
-    /** Writes what waits, unless a write is in progress, which then goes on with it. */
+    /** Writes what waits, at once or after the write in progress. */
     void flush() {
-        List<Waiting> next = next();
-        if (!next.isEmpty()) {
-            segment.append(next.stream().map(Waiting::record).toList())
-                    .whenComplete((result, failure) -> settle(next, result));
+        if (hasWaiting()) {
+            writing.request();
         }
+    }
+
+    private synchronized boolean hasWaiting() {
+        return !waiting.isEmpty();
+    }
+
+    private CompletionStage<Void> writeNext() {
+        List<Waiting> next = next();
+        if (next.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var ended = new CompletableFuture<Void>();
+        segment.append(next.stream().map(Waiting::record).toList())
+                .whenComplete((result, failure) -> settle(next, result, ended));
+        return ended;
     }
 
     private synchronized List<Waiting> next() {
         var next = new ArrayList<Waiting>();
         int size = 0;
-        while (!isWriting
-                && !waiting.isEmpty()
+        while (!waiting.isEmpty()
                 && next.size() < RECORDS_MAX
                 && (next.isEmpty() || size + waiting.peek().record().length() <= BYTES_MAX)) {
             size += waiting.peek().record().length();
             next.add(waiting.poll());
         }
-        isWriting |= !next.isEmpty();
         return next;
     }
 
-    private void settle(List<Waiting> written, AppendResult result) {
+    /** The next write starts before the replies are sent, and never after a failure. */
+    private void settle(List<Waiting> written, AppendResult result, CompletableFuture<Void> ended) {
         if (result instanceof AppendResult.Stored) {
-            synchronized (this) {
-                isWriting = false;
-            }
             flush();
+            ended.complete(null);
             written.forEach(one -> one.stored().complete(null));
         } else {
             refuse(written, result);
+            ended.complete(null);
         }
     }
 

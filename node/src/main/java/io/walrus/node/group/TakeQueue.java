@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -59,7 +60,7 @@ final class TakeQueue {
     private final DeadLetterWriter letters;
     private final LongSupplier clockMillis;
     private final Deque<Waiting> queue = new ArrayDeque<>();
-    private boolean isBusy;
+    private final SerialTask serving = new SerialTask(this::serveNext);
 
     TakeQueue(
             StoredState store,
@@ -81,33 +82,22 @@ final class TakeQueue {
         var waiting = new Waiting(take, isConnected, new CompletableFuture<>());
         synchronized (this) {
             queue.add(waiting);
-            if (isBusy) {
-                return waiting.answer();
-            }
-            isBusy = true;
         }
-        proceed();
+        serving.request();
         return waiting.answer();
     }
 
-    /** Serves at once what needs no wait, in a loop, since many may be waiting. */
-    private void proceed() {
-        CompletableFuture<?> step;
-        do {
-            step = next();
-        } while (step != null && step.isDone());
-        if (step != null) {
-            step.whenComplete((done, failure) -> proceed());
-        }
-    }
-
-    private CompletableFuture<?> next() {
+    private CompletionStage<?> serveNext() {
         Waiting next;
         synchronized (this) {
             next = queue.poll();
-            isBusy = next != null;
         }
-        return next == null ? null : serve(next).toCompletableFuture();
+        if (next == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // More may be waiting, and this one may return to the queue.
+        serving.request();
+        return serve(next);
     }
 
     private CompletionStage<?> serve(Waiting waiting) {
