@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
  *
  * <p>They wait on the node that their client asked, so that they block nothing between nodes. The
  * first of each group asks the coordinator again when the topic has new entries here, and at each
- * tick; once it gets some, the next one asks. Any thread; nothing blocks.
+ * tick; once it gets some, the next one asks. A line is shared by all incarnations of a group,
+ * because each request is routed with its own ids whenever it asks. Any thread; nothing blocks.
  */
 final class LongTakes {
 
@@ -33,7 +34,7 @@ final class LongTakes {
         this.clockNanos = clockNanos;
     }
 
-    /** Replies with entries once there are some, EMPTY at the time-out. */
+    /** Replies with entries once there are some; at the time-out, with EMPTY or the last error. */
     void add(GroupCommand.Take take, RoutedRequest request) {
         if (count.incrementAndGet() > WAITING_MAX) {
             count.decrementAndGet();
@@ -57,19 +58,19 @@ final class LongTakes {
                 waiting.request(),
                 reply -> {
                     if (!waiting.isAnswered(reply)) {
-                        queue(waiting);
+                        queue(waiting, reply);
                     }
                 });
     }
 
-    private void queue(TakeLine.Waiting waiting) {
+    private void queue(TakeLine.Waiting waiting, Reply reply) {
         linesByTopic.compute(
                 waiting.take().topic(),
                 (topic, known) -> {
                     Map<String, TakeLine> lines = known == null ? new ConcurrentHashMap<>() : known;
                     lines.computeIfAbsent(
                                     waiting.take().group(), group -> new TakeLine(coordinator))
-                            .add(waiting);
+                            .add(waiting, reply);
                     return lines;
                 });
     }

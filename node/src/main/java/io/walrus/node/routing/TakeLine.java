@@ -1,11 +1,14 @@
 package io.walrus.node.routing;
 
+import io.walrus.node.task.SerialTask;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -51,63 +54,79 @@ final class TakeLine {
 
     private final Coordinator coordinator;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
-    private boolean isAsking;
+    private final SerialTask asking = new SerialTask(this::askForFirst);
 
-    /** Something has changed since the question under way was asked. */
-    private boolean isOutdated;
+    /** The answer for requests whose time is up before it is their turn. */
+    private Reply whenLate = Reply.empty();
 
     TakeLine(Coordinator coordinator) {
         this.coordinator = coordinator;
     }
 
-    synchronized void add(Waiting one) {
+    /**
+     * @param reply what the coordinator has just answered to it
+     */
+    synchronized void add(Waiting one, Reply reply) {
         waiting.add(one);
+        note(reply);
     }
 
     /** Whether no request is here, nor may come back. */
     synchronized boolean isIdle() {
-        return waiting.isEmpty() && !isAsking;
+        return waiting.isEmpty() && asking.isIdle();
     }
 
     /** Asks for the first request, and for the next ones as long as there are entries. */
     void look() {
-        late().forEach(one -> one.isAnswered(Reply.empty()));
-        Waiting first = next();
-        if (first != null) {
-            coordinator.ask(
-                    first.take().withoutWaiting(),
-                    first.request(),
-                    reply -> {
-                        boolean isAnswered = first.isAnswered(reply);
-                        boolean hasNews = goOn(isAnswered ? null : first);
-                        if (isAnswered || hasNews) {
-                            look();
-                        }
-                    });
-        }
-    }
-
-    private synchronized List<Waiting> late() {
         var late = new ArrayList<Waiting>();
-        waiting.removeIf(one -> one.isLate() && late.add(one));
-        return late;
+        Reply reply;
+        synchronized (this) {
+            waiting.removeIf(one -> one.isLate() && late.add(one));
+            reply = whenLate;
+        }
+        late.forEach(one -> one.isAnswered(reply));
+        asking.request();
     }
 
-    private synchronized Waiting next() {
-        isOutdated = isAsking;
-        if (isAsking) {
-            return null;
+    private CompletionStage<Void> askForFirst() {
+        Waiting first;
+        synchronized (this) {
+            first = waiting.poll();
         }
-        Waiting next = waiting.poll();
-        isAsking = next != null;
-        return next;
+        if (first == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var asked = new CompletableFuture<Void>();
+        coordinator.ask(
+                first.take().withoutWaiting(),
+                first.request(),
+                reply -> {
+                    note(reply);
+                    if (first.isAnswered(reply)) {
+                        look();
+                    } else {
+                        putBack(first);
+                    }
+                    asked.complete(null);
+                });
+        return asked;
     }
 
-    private synchronized boolean goOn(Waiting back) {
-        isAsking = false;
-        if (back != null) {
-            waiting.addFirst(back);
+    private synchronized void putBack(Waiting first) {
+        waiting.addFirst(first);
+    }
+
+    /** Only a coordinator can say that nothing is there, so EMPTY never stands in for an error. */
+    private synchronized void note(Reply reply) {
+        if (!(reply instanceof Reply.Err err)) {
+            whenLate = Reply.empty();
+        } else if (err.code().mayRetry()) {
+            whenLate = err;
+        } else if (err.code().mayHaveHappened()) {
+            whenLate =
+                    new Reply.Err(
+                            ErrorCode.NO_LEADER,
+                            "the group's coordinator does not answer; try again");
         }
-        return isOutdated;
     }
 }

@@ -3,6 +3,8 @@ package io.walrus.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
@@ -65,6 +67,42 @@ class LongTakesTest {
         assertThat(questions).hasSize(1);
         questions.remove().accept(Reply.empty());
         assertThat(questions).isEmpty();
+    }
+
+    @Test
+    void workerIsNotToldEmptyWhileNoCoordinatorAnswers() {
+        take("billing", 10);
+        take("billing", 10);
+        answer = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
+        takes.lookAgain();
+
+        nowNanos = 10_000_000;
+        takes.lookAgain();
+
+        assertThat(replies).containsExactly(answer, answer);
+    }
+
+    @Test
+    void workerOfADeletedGroupDoesNotHoldUpThoseOfTheNewOne() {
+        Reply deleted = new Reply.Err(ErrorCode.NO_GROUP, "deleted");
+        takes =
+                new LongTakes(
+                        (take, request, reply) ->
+                                reply.accept(
+                                        answer.equals(ENTRIES) && request.pin().groupId() == 2
+                                                ? deleted
+                                                : answer),
+                        () -> nowNanos);
+        var take = new GroupCommand.Take("orders", "billing", 1, 1, 1, 1_000);
+        for (long groupId = 2; groupId <= 3; groupId++) {
+            var pinned = new Command.Pinned(1, groupId, take);
+            takes.add(take, new RoutedRequest(pinned, false, 0, () -> true, replies::add));
+        }
+        answer = ENTRIES;
+
+        takes.lookAgain("orders");
+
+        assertThat(replies).containsExactly(deleted, ENTRIES);
     }
 
     private void take(String group, int waitMillis) {
