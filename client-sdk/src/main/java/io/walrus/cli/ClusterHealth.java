@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 
 /**
  * Whether all is well: every node of the cluster answers, all name the same metadata leader, every
- * topic is led by a node that answers, and no sealed segment is missing.
+ * topic is led by a node that answers, no sealed segment is missing, and no seal, copy or rollover
+ * is stalled.
  *
  * @param nodes what each node of the cluster said of itself
  * @param topics how many topics were looked at
@@ -143,6 +144,10 @@ record ClusterHealth(
             } else if (node.view().nodeId() != null && node.view().nodeId() != node.id()) {
                 problems.add(
                         "node " + node.view().nodeId() + " answers in the place of " + node.id());
+            } else {
+                node.view()
+                        .stalls()
+                        .forEach(stall -> problems.add("on node " + node.id() + ", " + stall));
             }
         }
     }

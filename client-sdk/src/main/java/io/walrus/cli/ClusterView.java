@@ -24,6 +24,7 @@ import java.util.TreeSet;
  * @param draining nodes that hand over what they lead and are given nothing new
  * @param replicas how the replicas of segments stand
  * @param diskForecast when the node's disk will be full, if that is near
+ * @param stalls one sentence for each seal, copy or rollover of the node that makes no progress
  */
 record ClusterView(
         Integer nodeId,
@@ -37,7 +38,8 @@ record ClusterView(
         Map<Integer, Long> replicated,
         Set<Integer> draining,
         ReplicaView replicas,
-        String diskForecast) {
+        String diskForecast,
+        List<String> stalls) {
 
     /** Where a node listens, for other nodes and for clients. */
     record Node(String raftAddress, String clientAddress) {
@@ -84,7 +86,31 @@ record ClusterView(
                 replicated,
                 draining(metrics),
                 ReplicaView.of(metrics),
-                metrics.getString("disk_forecast"));
+                metrics.getString("disk_forecast"),
+                stalls(object(metrics, "stalled")));
+    }
+
+    private static List<String> stalls(JsonObject stalled) {
+        List<String> stalls = new ArrayList<>();
+        JsonArray longest = stalled.getJsonArray("longest", new JsonArray());
+        for (int i = 0; i < longest.size(); i++) {
+            JsonObject stall = longest.getJsonObject(i);
+            stalls.add(
+                    "the %s of segment %d of %s has made no progress for %d s (%s)"
+                            .formatted(
+                                    stall.getString("operation"),
+                                    stall.getInteger("segment"),
+                                    stall.getString("topic"),
+                                    stall.getLong("millis") / 1_000,
+                                    stall.getString("cause")));
+        }
+        int more = stalled.getInteger("count", 0) - longest.size();
+        if (more > 0) {
+            stalls.add(
+                    "%d more %s stalled"
+                            .formatted(more, more == 1 ? "segment is" : "segments are"));
+        }
+        return stalls;
     }
 
     boolean hasLeader() {

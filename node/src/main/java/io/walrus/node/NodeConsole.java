@@ -14,6 +14,7 @@ import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.ReplicaReports;
+import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -152,7 +153,8 @@ final class NodeConsole {
             answer.accept(refusal.get());
             return;
         }
-        wiring.router()
+        wiring.dataPlane()
+                .map(DataPlane::router)
                 .ifPresentOrElse(
                         router -> router.ask(command, false, () -> true, answer),
                         () ->

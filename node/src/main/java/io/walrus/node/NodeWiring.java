@@ -8,9 +8,6 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.client.WalrusClient;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.lease.LeaseGate;
-import io.walrus.metadata.lease.LeaseVerdict;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
@@ -24,13 +21,15 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.node.protocol.ProtocolVerticle;
-import io.walrus.node.routing.Router;
+import io.walrus.node.routing.DataPlane;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
+import io.walrus.node.storage.LeasedWrites;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Verb;
 import io.walrus.text.HostPort;
 import io.walrus.text.TextFile;
@@ -61,7 +60,9 @@ final class NodeWiring {
     private final Vertx vertx;
     private final NodeOptions options;
     private final boolean isAddressNew;
-    private final LongSupplier clockNanos = System::nanoTime;
+    private final SystemScheduler scheduler;
+    private final LongSupplier clockNanos;
+    private final WriteGate leasedWrites;
     private final Deque<String> deployments = new ArrayDeque<>();
     private final Deque<String> listenerDeployments = new ArrayDeque<>();
     private final Promise<ProtocolVerticle.Services> services = Promise.promise();
@@ -72,7 +73,7 @@ final class NodeWiring {
     private volatile Future<RaftMetadata> starting = Future.succeededFuture();
     private volatile RaftMetadata metadata;
     private final Promise<Void> left = Promise.promise();
-    private volatile Router router;
+    private volatile DataPlane plane;
     private volatile RaftMembershipChanges membership;
     private volatile PeerLinks peers;
     private volatile SegmentStore store;
@@ -91,6 +92,14 @@ final class NodeWiring {
         this.vertx = vertx;
         this.options = options;
         this.isAddressNew = isAddressNew;
+        this.scheduler = new SystemScheduler("walrus-timer-" + options.nodeId());
+        this.clockNanos = scheduler::nanoTime;
+        this.leasedWrites =
+                new LeasedWrites(
+                        () -> metadata.holder(),
+                        () -> metadata.view(),
+                        () -> metadata.leaseDeadlineNanos(),
+                        scheduler);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
     }
@@ -176,9 +185,10 @@ final class NodeWiring {
                                 options.segmentBytesMax(),
                                 options.storageWorkers(),
                                 options.backend()),
-                        new LeasedWrites(),
-                        segment -> console.timed(router.rollOver(segment.id())),
-                        console.storageObserver());
+                        leasedWrites,
+                        segment -> console.timed(plane.rollOver(segment)),
+                        console.storageObserver(),
+                        scheduler);
         var verticle =
                 new StorageVerticle(
                         store,
@@ -208,26 +218,6 @@ final class NodeWiring {
                                         System.Logger.Level.DEBUG,
                                         "the free space is not known: {0}",
                                         failure.getMessage()));
-    }
-
-    private LeaseVerdict lease(SegmentId segment) {
-        long deadlineNanos = metadata.leaseDeadlineNanos();
-        return LeaseGate.check(
-                metadata.view(), segment, metadata.holder(), deadlineNanos, clockNanos.getAsLong());
-    }
-
-    /** Lets this node write while it has the lease. */
-    private final class LeasedWrites implements WriteGate {
-
-        @Override
-        public boolean mayWrite(SegmentId segment, long epoch) {
-            return lease(segment) instanceof LeaseVerdict.Held held && held.epoch() == epoch;
-        }
-
-        @Override
-        public boolean isLate(SegmentId segment, long epoch) {
-            return lease(segment) instanceof LeaseVerdict.Expired late && late.epoch() == epoch;
-        }
     }
 
     /** The node announces its client port when it joins, so the port must be known before. */
@@ -402,20 +392,23 @@ final class NodeWiring {
                                 (int) options.rpcTimeoutMillis(),
                                 PEER_CONNECT_MILLIS,
                                 options.frameBytesMax(),
-                                tls::forPeers));
-        router =
-                new Router(
+                                tls::forPeers),
+                        scheduler);
+        plane =
+                new DataPlane(
                         metadata.holder(),
                         metadata,
                         store,
                         peers,
-                        new LeasedWrites(),
+                        leasedWrites,
                         routing,
                         metadata::liveNodes,
-                        clockNanos);
-        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, router);
+                        scheduler);
+        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
         membership.left().onSuccess(left::tryComplete);
-        return deploy(new RoutingVerticle(router, metadata, routing), ThreadingModel.EVENT_LOOP)
+        return deploy(
+                        new RoutingVerticle(plane.maintenance(), metadata, routing),
+                        ThreadingModel.EVENT_LOOP)
                 .mapEmpty();
     }
 
@@ -437,7 +430,7 @@ final class NodeWiring {
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
         var open =
                 new ProtocolVerticle.Services(
-                        router,
+                        plane.router(),
                         new NodeReports(
                                 server(),
                                 metadata::view,
@@ -476,8 +469,8 @@ final class NodeWiring {
     Future<Void> stop() {
         isStopping = true;
         services.tryFail("the node is stopping");
-        if (router != null) {
-            router.stopWaiting();
+        if (plane != null) {
+            plane.maintenance().stopWaiting();
         }
         tls.stop();
         vertx.cancelTimer(diskTimer);
@@ -501,7 +494,8 @@ final class NodeWiring {
                         () ->
                                 deployments.isEmpty()
                                         ? Future.succeededFuture()
-                                        : vertx.undeploy(deployments.pop()));
+                                        : vertx.undeploy(deployments.pop()))
+                .andThen(stopped -> scheduler.close());
     }
 
     private Future<Void> closePeers() {
@@ -520,8 +514,8 @@ final class NodeWiring {
     }
 
     /** Known as soon as the node routes; before, and after its end, nobody is asked. */
-    Optional<Router> router() {
-        return Optional.ofNullable(services.future().succeeded() && !isStopping ? router : null);
+    Optional<DataPlane> dataPlane() {
+        return Optional.ofNullable(services.future().succeeded() && !isStopping ? plane : null);
     }
 
     Optional<PeerLinks> peers() {

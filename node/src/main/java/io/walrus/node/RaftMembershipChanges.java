@@ -13,7 +13,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.protocol.MembershipChanges;
-import io.walrus.node.routing.Router;
+import io.walrus.node.routing.DataPlane;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -49,14 +49,14 @@ final class RaftMembershipChanges implements MembershipChanges {
     private final Vertx vertx;
     private final int nodeId;
     private final RaftMetadata metadata;
-    private final Router router;
+    private final DataPlane plane;
     private final Promise<Void> left = Promise.promise();
 
-    RaftMembershipChanges(Vertx vertx, int nodeId, RaftMetadata metadata, Router router) {
+    RaftMembershipChanges(Vertx vertx, int nodeId, RaftMetadata metadata, DataPlane plane) {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
-        this.router = router;
+        this.plane = plane;
     }
 
     /** Completes when the node has left its cluster and should be stopped. */
@@ -67,7 +67,7 @@ final class RaftMembershipChanges implements MembershipChanges {
     @Override
     public Future<Reply> drain() {
         return transferLeadership(DRAIN_MILLIS_MAX)
-                .compose(drained -> router.leadsNothing() ? done(Reply.ok()) : keptAll())
+                .compose(drained -> plane.leadsNothing() ? done(Reply.ok()) : keptAll())
                 .otherwise(
                         late ->
                                 new Reply.Err(
@@ -106,9 +106,9 @@ final class RaftMembershipChanges implements MembershipChanges {
                 .compose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX))
                 .timeout(AGREED_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .otherwiseEmpty()
-                .compose(agreed -> ours(router.transferLeadership()))
+                .compose(agreed -> ours(plane.transferLeadership()))
                 .compose(given -> transferMetadataLeadership())
-                .compose(given -> ours(router.transferLeadership()))
+                .compose(given -> ours(plane.transferLeadership()))
                 .timeout(millisMax, TimeUnit.MILLISECONDS);
     }
 
@@ -147,7 +147,7 @@ final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public Future<Reply> undrain() {
-        router.endTransfer();
+        plane.endTransfer();
         return ours(metadata.undrain())
                 .timeout(UNDRAIN_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .map(agreed -> Reply.ok())
@@ -197,7 +197,7 @@ final class RaftMembershipChanges implements MembershipChanges {
      * If copying takes longer than a request may, the node stays drained and the client asks again.
      */
     private Future<Reply> copyToOthers() {
-        return ours(router.copyToOthers())
+        return ours(plane.copyToOthers())
                 .timeout(COPY_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .map(copied -> Reply.ok())
                 .otherwise(
@@ -207,7 +207,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                                         "node %d still has to copy %d segments to others%s; it leads nothing more, LEAVE again goes on"
                                                 .formatted(
                                                         nodeId,
-                                                        router.segmentsToCopy(),
+                                                        plane.segmentsToCopy(),
                                                         late instanceof TimeoutException
                                                                 ? ""
                                                                 : " (" + late.getMessage() + ")")));
@@ -332,7 +332,7 @@ final class RaftMembershipChanges implements MembershipChanges {
     }
 
     private boolean isOpenAndEmpty(TopicMetadata topic, SegmentMetadata segment) {
-        return segment.state() == SegmentState.OPEN && router.isEmpty(topic, segment);
+        return segment.state() == SegmentState.OPEN && plane.isEmpty(topic, segment);
     }
 
     private Future<Void> await(BooleanSupplier condition, long millisMax) {

@@ -16,9 +16,10 @@ import io.walrus.node.observe.RecentReplicaCounts;
 import io.walrus.node.observe.ReplicaCounts;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.routing.Router;
+import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -107,14 +108,19 @@ final class RunningNodeStatus implements NodeStatus {
 
     @Override
     public List<SegmentCopy> copying() {
-        return wiring.router().map(Router::copying).orElse(List.of());
+        return wiring.dataPlane().map(DataPlane::copying).orElse(List.of());
     }
 
     @Override
     public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
-        return wiring.router()
-                .map(router -> router.lagging(stored(topic).segment(segment.number())))
+        return wiring.dataPlane()
+                .map(plane -> plane.lagging(stored(topic).segment(segment.number())))
                 .orElse(List.of());
+    }
+
+    @Override
+    public List<Stalls.Stall> stalls() {
+        return wiring.dataPlane().map(DataPlane::stalls).orElse(List.of());
     }
 
     @Override
@@ -124,7 +130,7 @@ final class RunningNodeStatus implements NodeStatus {
 
     @Override
     public boolean isServing() {
-        return wiring.router().isPresent();
+        return wiring.dataPlane().isPresent();
     }
 
     @Override
@@ -195,8 +201,8 @@ final class RunningNodeStatus implements NodeStatus {
 
     @Override
     public CompletionStage<List<GroupReport>> groups() {
-        return wiring.router()
-                .map(router -> router.groups().reports())
+        return wiring.dataPlane()
+                .map(plane -> plane.groups().reports())
                 .orElseGet(() -> CompletableFuture.completedStage(List.of()));
     }
 

@@ -21,6 +21,14 @@ public record CursorPosition(int segment, long offset) implements Comparable<Cur
         }
     }
 
+    /**
+     * This position, or the end of that segment if it is beyond it. Without a sync for each append,
+     * a power cut can keep a cursor and lose the entries that it has passed.
+     */
+    public CursorPosition within(int number, long count) {
+        return segment == number && offset > count ? new CursorPosition(number, count) : this;
+    }
+
     @Override
     public String toString() {
         return segment + ":" + offset;

@@ -38,13 +38,12 @@ public final class SegmentHolders {
     }
 
     /** Whether its leader seals the segment when it finds damage, so that others can serve it. */
-    public static boolean endsOnDamage(SegmentMetadata segment) {
+    private static boolean endsOnDamage(SegmentMetadata segment) {
         return segment.state() == SegmentState.OPEN && segment.isReplicated();
     }
 
     /** Makes a read that finds damage in such a segment retryable. */
-    public static <T> CompletionStage<T> retryOnDamage(
-            SegmentMetadata segment, CompletionStage<T> read) {
+    static <T> CompletionStage<T> retryOnDamage(SegmentMetadata segment, CompletionStage<T> read) {
         return endsOnDamage(segment)
                 ? read.exceptionallyCompose(
                         failure -> CompletableFuture.failedStage(retryable(failure)))

@@ -6,12 +6,15 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -20,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -28,7 +32,7 @@ import java.util.function.Supplier;
  * <p>Any thread; nothing blocks. A node that lost its data directory has a new store id and does
  * not answer for segments of the old one.
  */
-public final class SegmentReader implements TopicEntries.Segments {
+public final class SegmentReader {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -43,26 +47,107 @@ public final class SegmentReader implements TopicEntries.Segments {
         this.peers = peers;
     }
 
-    @Override
-    public CompletionStage<List<Buffer>> read(
-            SegmentId segment, long offset, int entriesMax, int bytesMax) {
+    /** The segments of that topic, and never those of a later topic with the same name. */
+    TopicEntries.Segments of(StoredTopic topic) {
+        return new TopicEntries.Segments() {
+            @Override
+            public CompletionStage<List<Buffer>> read(
+                    SegmentId segment, long offset, int entriesMax, int bytesMax) {
+                StoredSegment held = topic.segment(segment.number());
+                return held.knownIn(metadata.view()).isPresent()
+                        ? readKnown(held, offset, entriesMax, bytesMax)
+                        : metadata.catchUp()
+                                .thenCompose(
+                                        isUpToDate ->
+                                                isUpToDate
+                                                        ? readKnown(
+                                                                held, offset, entriesMax, bytesMax)
+                                                        : CompletableFuture.failedStage(
+                                                                new RefusedException(
+                                                                        Refusals.unreachable())));
+            }
+
+            @Override
+            public Optional<Reply.Err> lostWithItsCursor(TopicMetadata known) {
+                return SegmentReader.this.lostWithItsCursor(known);
+            }
+        };
+    }
+
+    private CompletionStage<List<Buffer>> readKnown(
+            StoredSegment held, long offset, int entriesMax, int bytesMax) {
         ClusterMetadata view = metadata.view();
-        Optional<SegmentMetadata> known = view.segment(segment);
+        SegmentId segment = held.id();
+        if (!held.topic().isIn(view)) {
+            return CompletableFuture.failedFuture(
+                    new RefusedException(Reply.Err.unknownTopic(segment.topic())));
+        }
+        if (held.isRemovedIn(view)) {
+            return CompletableFuture.failedFuture(new RefusedException(notNow(segment)));
+        }
+        Optional<SegmentMetadata> known = held.knownIn(view);
         if (known.isEmpty() || known.get().isSealedEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
         if (known.get().isLost(view)) {
             return CompletableFuture.failedFuture(new RefusedException(lost(segment, known.get())));
         }
-        StoredSegment held = StoredSegment.find(view, segment).orElseThrow();
         CompletionStage<List<Buffer>> entries =
                 first(
-                        segment,
+                        held,
                         SegmentHolders.of(view, known.get(), self.nodeId()),
-                        () -> store.read(held, offset, entriesMax, bytesMax),
+                        () ->
+                                here(
+                                        held,
+                                        known.get(),
+                                        () -> store.read(held, offset, entriesMax, bytesMax),
+                                        List::isEmpty),
                         new Command.Read(segment.topic(), segment.number(), offset, bytesMax),
-                        reply -> entriesOf(segment, reply, entriesMax));
-        return unlessRemoved(held, SegmentHolders.retryOnDamage(known.get(), entries));
+                        reply -> entriesOf(segment, known.get(), offset, reply, entriesMax));
+        return unlessRemoved(held, entries);
+    }
+
+    /**
+     * Reads this node's copy of a segment, and fails with {@code NO_LEADER} if the result may be
+     * outdated.
+     *
+     * @param known what the metadata said before the read
+     * @param isEnd whether a result says where the segment ends. For an open segment that needs the
+     *     lease, since another node may have continued the topic
+     */
+    public <T> CompletionStage<T> here(
+            StoredSegment held,
+            SegmentMetadata known,
+            Supplier<CompletionStage<T>> read,
+            Predicate<T> isEnd) {
+        boolean isOpen = known.state() == SegmentState.OPEN;
+        if (isOpen && known.isReplicated() && !self.opened(known)) {
+            // After a restart the log may end with entries that the recovery will discard.
+            return CompletableFuture.failedStage(notLeading(held));
+        }
+        return SegmentHolders.retryOnDamage(known, read.get())
+                .thenApply(
+                        result -> {
+                            if (!held.isAt(self.nodeId(), self.storeId(), metadata.view())) {
+                                // A copy that was removed while it was read looks as if it ended
+                                // there.
+                                throw new RefusedException(notNow(held.id()));
+                            }
+                            if (known.state() != SegmentState.SEALED
+                                    && isEnd.test(result)
+                                    && !store.isTopicEnd(held, known.epoch())) {
+                                throw notLeading(held);
+                            }
+                            return result;
+                        });
+    }
+
+    /** The refusal of a node that cannot tell whether the topic has further entries. */
+    private RefusedException notLeading(StoredSegment held) {
+        return new RefusedException(
+                ErrorCode.NO_LEADER,
+                "node %d does not hold the lease of %s, so it cannot know where the topic ends; try again"
+                        .formatted(self.nodeId(), held));
     }
 
     /** Makes a read retryable if retention removed its segment: the retry skips that segment. */
@@ -82,17 +167,17 @@ public final class SegmentReader implements TopicEntries.Segments {
      * @param here asks this node's own store
      */
     private <T> CompletionStage<T> first(
-            SegmentId segment,
+            StoredSegment segment,
             List<Integer> holders,
             Supplier<CompletionStage<T>> here,
             Command.OnTopic question,
             Function<Reply, T> answer) {
         if (holders.isEmpty()) {
-            return CompletableFuture.failedFuture(new RefusedException(notNow(segment)));
+            return CompletableFuture.failedFuture(new RefusedException(notNow(segment.id())));
         }
         CompletionStage<T> found =
                 holders.get(0) == self.nodeId()
-                        ? here.get().thenApply(result -> ifStillHeld(segment, result))
+                        ? here.get()
                         : ask(segment, holders.get(0), question, answer);
         List<Integer> others = holders.subList(1, holders.size());
         return others.isEmpty()
@@ -105,39 +190,42 @@ public final class SegmentReader implements TopicEntries.Segments {
                         .thenCompose(next -> next);
     }
 
-    /** A copy that was removed while it was read looks as if it ended there. */
-    private <T> T ifStillHeld(SegmentId segment, T result) {
-        ClusterMetadata view = metadata.view();
-        boolean isHeld =
-                view.segment(segment)
-                        .filter(known -> known.isAt(self.nodeId(), self.storeId()))
-                        .isPresent();
-        if (!isHeld) {
-            throw new RefusedException(notNow(segment));
-        }
-        return result;
-    }
-
     private <T> CompletionStage<T> ask(
-            SegmentId segment, int node, Command.OnTopic question, Function<Reply, T> answer) {
+            StoredSegment segment, int node, Command.OnTopic question, Function<Reply, T> answer) {
         Optional<NodeMetadata> holder = metadata.view().node(node);
         return holder.isEmpty()
-                ? CompletableFuture.failedFuture(new RefusedException(notNow(segment)))
-                : peers.askBriefly(holder.get(), question).map(answer::apply).toCompletionStage();
+                ? CompletableFuture.failedFuture(new RefusedException(notNow(segment.id())))
+                : peers.askBriefly(
+                                holder.get(), new Command.Pinned(segment.topic().id(), 0, question))
+                        .map(answer::apply)
+                        .toCompletionStage();
     }
 
-    private static List<Buffer> entriesOf(SegmentId segment, Reply reply, int entriesMax) {
-        if (reply instanceof Reply.Batch batch) {
+    private static List<Buffer> entriesOf(
+            SegmentId segment, SegmentMetadata known, long offset, Reply reply, int entriesMax) {
+        if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
             List<Buffer> entries = batch.entries();
             return entries.size() <= entriesMax ? entries : entries.subList(0, entriesMax);
         }
-        if (reply instanceof Reply.Empty) {
-            return List.of();
+        if (reply instanceof Reply.Err err) {
+            throw new RefusedException(isFinal(err) ? err : notNow(segment));
         }
-        if (reply instanceof Reply.Err err && !err.code().mayRetry()) {
-            throw new RefusedException(err);
+        // A later segment in the reply means that this node has not seen the seal yet.
+        boolean isBehind =
+                known.count().isEmpty()
+                        && reply instanceof Reply.Batch batch
+                        && batch.nextSegment() > segment.number();
+        if (isBehind || offset < known.count().orElse(0)) {
+            throw new RefusedException(notNow(segment));
         }
-        throw new RefusedException(notNow(segment));
+        return List.of();
+    }
+
+    /** The other errors mean that one of the two nodes has an outdated view. */
+    private static boolean isFinal(Reply.Err err) {
+        return !err.code().mayRetry()
+                && err.code() != ErrorCode.NO_TOPIC
+                && err.code() != ErrorCode.NO_SEGMENT;
     }
 
     /**
@@ -160,9 +248,14 @@ public final class SegmentReader implements TopicEntries.Segments {
         return unlessRemoved(
                 held,
                 first(
-                        segment,
+                        held,
                         SegmentHolders.of(view, known.get(), self.nodeId()),
-                        () -> store.offsetAtTime(held, epochMillis),
+                        () ->
+                                here(
+                                        held,
+                                        known.get(),
+                                        () -> store.offsetAtTime(held, epochMillis),
+                                        offset -> true),
                         new Command.PlaceIn(segment.topic(), segment.number(), epochMillis),
                         reply -> offsetIn(segment, reply)));
     }
@@ -179,9 +272,9 @@ public final class SegmentReader implements TopicEntries.Segments {
         }
         StoredSegment held = StoredSegment.find(view, segment).orElseThrow();
         return first(
-                segment,
+                held,
                 SegmentHolders.of(view, known.get(), self.nodeId()),
-                () -> store.timeOf(held, offset),
+                () -> here(held, known.get(), () -> store.timeOf(held, offset), time -> false),
                 new Command.Raw(segment.topic(), segment.number(), offset, 1),
                 reply -> timeIn(segment, reply));
     }
@@ -193,15 +286,22 @@ public final class SegmentReader implements TopicEntries.Segments {
         throw new RefusedException(notNow(segment));
     }
 
-    /** The number of readable entries, from the node that holds the segment. */
+    /** The number of readable entries: the sealed count, or what the segment's leader says. */
     public CompletionStage<Long> endOf(SegmentId segment) {
         ClusterMetadata view = metadata.view();
-        return view.segment(segment)
-                        .filter(known -> known.leaderNode() == self.nodeId() && !known.isLost(view))
-                        .isPresent()
-                ? CompletableFuture.completedFuture(
-                        store.readableCount(StoredSegment.find(view, segment).orElseThrow()))
-                : offsetAt(segment, Long.MAX_VALUE);
+        Optional<SegmentMetadata> known = view.segment(segment);
+        if (known.isPresent() && known.get().count().isPresent()) {
+            return CompletableFuture.completedFuture(known.get().count().getAsLong());
+        }
+        if (known.filter(self::opened).isEmpty()) {
+            return offsetAt(segment, Long.MAX_VALUE);
+        }
+        StoredSegment held = StoredSegment.find(view, segment).orElseThrow();
+        return here(
+                held,
+                known.get(),
+                () -> CompletableFuture.completedFuture(store.readableCount(held)),
+                count -> true);
     }
 
     private static long offsetIn(SegmentId segment, Reply reply) {
@@ -209,7 +309,7 @@ public final class SegmentReader implements TopicEntries.Segments {
             return place.offset();
         }
         throw new RefusedException(
-                reply instanceof Reply.Err err && !err.code().mayRetry() ? err : notNow(segment));
+                reply instanceof Reply.Err err && isFinal(err) ? err : notNow(segment));
     }
 
     private static Reply.Err notNow(SegmentId segment) {
@@ -220,8 +320,7 @@ public final class SegmentReader implements TopicEntries.Segments {
     }
 
     /** A lost segment without a count also held the position of the cursor. */
-    @Override
-    public Optional<Reply.Err> lostWithItsCursor(TopicMetadata topic) {
+    private Optional<Reply.Err> lostWithItsCursor(TopicMetadata topic) {
         ClusterMetadata view = metadata.view();
         return TopicEntries.firstUncounted(topic)
                 .filter(segment -> segment.isLost(view))

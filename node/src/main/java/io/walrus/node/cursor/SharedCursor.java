@@ -3,6 +3,7 @@ package io.walrus.node.cursor;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -150,7 +151,13 @@ public final class SharedCursor {
     /** The term in which {@link #place} was loaded. */
     private int term = Source.NONE;
 
-    private boolean busy;
+    private final SerialTask steps = new SerialTask(this::step);
+
+    /** The segment whose rollover has frozen the cursor. */
+    private int frozenFor;
+
+    /** Another node may have moved the cursor while it was frozen. */
+    private boolean mustReload;
 
     /** Entries that were given out since the position was stored. */
     private int unstored;
@@ -176,7 +183,7 @@ public final class SharedCursor {
         synchronized (this) {
             reads.add(read);
         }
-        proceed();
+        steps.request();
         refuseExpired();
     }
 
@@ -189,7 +196,7 @@ public final class SharedCursor {
         synchronized (this) {
             moves.add(move);
         }
-        proceed();
+        steps.request();
         return move.done();
     }
 
@@ -197,15 +204,16 @@ public final class SharedCursor {
      * Freezes the cursor: readers wait as long as they may. Completes when the current step has
      * ended and the position is stored.
      */
-    CompletionStage<Void> freeze() {
+    CompletionStage<Void> freeze(int segment) {
         CompletionStage<Void> still;
         synchronized (this) {
+            frozenFor = Math.max(frozenFor, segment);
             if (frozen == null) {
                 frozen = new CompletableFuture<>();
             }
             still = frozen;
         }
-        proceed();
+        steps.request();
         refuseExpired();
         return still;
     }
@@ -229,66 +237,64 @@ public final class SharedCursor {
             }
             settles = true;
         }
-        proceed();
+        steps.request();
     }
 
-    /** Serves readers again, from the stored position. */
-    void thaw() {
+    /**
+     * Serves readers again, from the stored position, unless a later segment has frozen the cursor.
+     */
+    boolean thaw(int segment) {
+        CompletableFuture<Void> freezing;
         synchronized (this) {
+            if (segment < frozenFor) {
+                return false;
+            }
+            freezing = frozen;
             frozen = null;
-            if (!busy) {
-                place = null;
-            }
+            mustReload = true;
         }
-        proceed();
-    }
-
-    private void proceed() {
-        synchronized (this) {
-            if (busy) {
-                return;
-            }
-            busy = true;
+        if (freezing != null) {
+            freezing.completeExceptionally(standsStill());
         }
-        step();
+        steps.request();
+        return true;
     }
 
     /**
-     * Runs steps until there is nothing to do. Steps that end at once run in a loop and not
-     * recursively, since thousands of readers may wait.
+     * Runs the next step, and asks for another round after it. Without one, a freeze is complete.
      */
-    private void step() {
-        CompletableFuture<?> step;
-        do {
-            step = begin();
-        } while (step != null && step.isDone());
-        if (step != null) {
-            step.whenComplete((ended, failure) -> step());
-        }
-    }
-
-    /** Starts the next step; null if there is none, and the cursor is idle. */
-    private CompletableFuture<?> begin() {
+    private CompletionStage<?> step() {
         forgetOtherTerm();
-        Supplier<CompletionStage<?>> next = next();
-        return next == null ? null : next.get().toCompletableFuture();
+        return next().get();
     }
 
-    /**
-     * Chosen under the lock, so that a call that finds the cursor busy is always seen before it is
-     * idle.
-     */
+    /** Chosen under the lock, and started without it. */
     private synchronized Supplier<CompletionStage<?>> next() {
         if (mustStoreFirst()) {
-            return this::storeBehind;
+            return andAgain(this::storeBehind);
         }
+        if (mustReload && unstored == 0) {
+            place = null;
+        }
+        mustReload = false;
         Move<?> move = moves.poll();
         if (move != null) {
             place = null;
-            return frozen == null ? move::begin : move::refuse;
+            return andAgain(frozen == null ? move::begin : move::refuse);
         }
         List<Read> served = takeNeighbours();
-        return served.isEmpty() ? null : () -> serve(served);
+        if (!served.isEmpty()) {
+            return andAgain(() -> serve(served));
+        }
+        CompletableFuture<Void> still = frozen;
+        return () -> CompletableFuture.completedStage(still != null && still.complete(null));
+    }
+
+    private Supplier<CompletionStage<?>> andAgain(Supplier<CompletionStage<?>> step) {
+        return () -> {
+            steps.request();
+            return step.get();
+        };
     }
 
     private CompletionStage<?> serve(List<Read> served) {
@@ -408,10 +414,7 @@ public final class SharedCursor {
             taken.add(reads.poll());
             wanted += next.entriesMax();
         }
-        busy = !taken.isEmpty();
-        if (!busy && frozen != null) {
-            frozen.complete(null);
-        }
+
         return taken;
     }
 

@@ -9,6 +9,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.segment.Rollover;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
 import java.util.List;
@@ -82,7 +83,7 @@ public final class SharedCursors implements Rollover.Cursors {
                 topic.name(),
                 () -> known(topic),
                 () -> ownsCursor(topic),
-                reads,
+                reads.of(topic),
                 new TopicCursor(topic));
     }
 
@@ -96,22 +97,25 @@ public final class SharedCursors implements Rollover.Cursors {
     public void forgetDeleted(ClusterMetadata view) {
         for (StoredTopic topic : cursors.keySet()) {
             if (topic.isDeletedIn(view)) {
-                thaw(topic);
+                thaw(topic.segment(Integer.MAX_VALUE));
                 cursors.remove(topic);
             }
         }
     }
 
     @Override
-    public CompletionStage<Void> freeze(StoredTopic topic) {
-        frozen.add(topic);
-        return of(topic).freeze();
+    public CompletionStage<Void> freeze(StoredSegment segment) {
+        frozen.add(segment.topic());
+        return of(segment.topic()).freeze(segment.number());
     }
 
     @Override
-    public void thaw(StoredTopic topic) {
-        frozen.remove(topic);
-        Optional.ofNullable(cursors.get(topic)).ifPresent(SharedCursor::thaw);
+    public void thaw(StoredSegment segment) {
+        frozen.remove(segment.topic());
+        SharedCursor cursor = cursors.get(segment.topic());
+        if (cursor != null && !cursor.thaw(segment.number())) {
+            frozen.add(segment.topic());
+        }
     }
 
     private Optional<TopicMetadata> known(StoredTopic topic) {

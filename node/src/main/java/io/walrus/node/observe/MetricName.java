@@ -141,6 +141,11 @@ enum MetricName {
             "segments.copying", Type.GAUGE, "", "Segments that are being copied to this node"),
     ENTRIES_TO_COPY(
             "segments.copying.entries.left", Type.GAUGE, "", "Entries of them still to be copied"),
+    STALLED_SEGMENTS(
+            "segments.stalled",
+            Type.GAUGE,
+            "",
+            "Seals, copies and rollovers on this node that have made no progress for 10 seconds"),
     REPLICATION_FACTOR(
             "replication.factor",
             Type.GAUGE,

@@ -120,6 +120,7 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.SEGMENTS_WITH_TOO_FEW_REPLICAS, node -> node.replicaCounts().segments());
         gauge(MetricName.MISSING_REPLICAS, node -> node.replicaCounts().replicas());
         gauge(MetricName.LOST_SEGMENTS, node -> node.replicaCounts().lost());
+        gauge(MetricName.STALLED_SEGMENTS, node -> node.stalls().size());
         gauge(MetricName.COPIED_SEGMENTS, node -> node.copying().size());
         gauge(
                 MetricName.ENTRIES_TO_COPY,

@@ -138,6 +138,7 @@ public final class NodeReports {
                 .put("led", open.getCount())
                 .put("entries", open.getSum());
         metrics.set("replicas", replicas.summary());
+        metrics.set("stalled", replicas.stalled());
         metrics.put("retention", view.get().retention().word());
         replicas.diskForecast().ifPresent(sentence -> metrics.put("disk_forecast", sentence));
         return text(metrics);

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.Stalls;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.util.List;
@@ -41,6 +42,9 @@ public interface NodeStatus {
 
     /** The followers that lag in an open segment; empty unless this node leads it. */
     List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment);
+
+    /** This node's seals, copies and rollovers that make no progress, longest first. */
+    List<Stalls.Stall> stalls();
 
     /** How long this node may still write without a heartbeat; 0 or less: it may not. */
     long leaseNanosLeft();

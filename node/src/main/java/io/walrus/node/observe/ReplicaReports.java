@@ -7,10 +7,14 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.Stalls;
+import java.util.List;
 import java.util.Optional;
 
 /** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
 public final class ReplicaReports {
+
+    private static final int STALLS_MAX = 10;
 
     private final NodeStatus status;
 
@@ -46,6 +50,22 @@ public final class ReplicaReports {
         ArrayNode copying = summary.putArray("copying");
         status.copying().forEach(copy -> copying.add(copy(copy)));
         return summary;
+    }
+
+    /** This node's stalled work, for METRICS: how much there is, and the longest ones. */
+    ObjectNode stalled() {
+        List<Stalls.Stall> stalls = status.stalls();
+        ObjectNode stalled = JsonNodeFactory.instance.objectNode().put("count", stalls.size());
+        ArrayNode longest = stalled.putArray("longest");
+        for (Stalls.Stall stall : stalls.subList(0, Math.min(stalls.size(), STALLS_MAX))) {
+            longest.addObject()
+                    .put("operation", stall.kind().word())
+                    .put("topic", stall.topic())
+                    .put("segment", stall.segment())
+                    .put("millis", stall.millis())
+                    .put("cause", stall.cause());
+        }
+        return stalled;
     }
 
     /** When this node's disk will be full, for METRICS; empty if that is far away. */

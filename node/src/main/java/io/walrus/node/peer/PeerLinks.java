@@ -5,11 +5,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.client.Place;
-import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -20,8 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
@@ -37,22 +35,29 @@ public final class PeerLinks {
     /** A brief request must fail long before the request that depends on it times out. */
     private static final int BRIEF_WAITS_PER_REQUEST = 4;
 
-    private final PeerOptions options;
-    private final PeerPool pool;
+    private final PeerTransport pool;
+    private final Scheduler scheduler;
+    private final int requestTimeoutMillis;
     private final Map<String, CircuitBreaker> breakerByAddress = new ConcurrentHashMap<>();
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
     private volatile List<Context> loops = List.of();
 
-    public PeerLinks(Vertx vertx, PeerOptions options) {
-        this.options = options;
-        this.pool = new PeerPool(vertx, options);
+    /** Links over TCP. */
+    public PeerLinks(Vertx vertx, PeerOptions options, Scheduler scheduler) {
+        this(new PeerPool(vertx, options), options.requestTimeoutMillis(), scheduler);
+    }
+
+    public PeerLinks(PeerTransport transport, int requestTimeoutMillis, Scheduler scheduler) {
+        this.pool = transport;
+        this.requestTimeoutMillis = requestTimeoutMillis;
+        this.scheduler = scheduler;
     }
 
     /** Sends a request that the other node answers itself or refuses; always completes. */
     public Future<Reply> ask(NodeMetadata node, Command.OnTopic command) {
         forwardedQuestions.increment();
-        return send(pool.client(node, command.topic()), command).otherwise(PeerLinks::failed);
+        return send(pool.forRequests(node, command.topic()), command).otherwise(PeerLinks::failed);
     }
 
     /**
@@ -70,34 +75,41 @@ public final class PeerLinks {
         boolean isTrial = breaker.isLate();
         forwardedQuestions.increment();
         Future<Reply> answer =
-                send(pool.client(node, command.topic()), command)
+                send(pool.forRequests(node, command.topic()), command)
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
-        return isTrial
-                ? Future.succeededFuture(silent(node))
-                : answer.timeout(
-                                options.requestTimeoutMillis() / BRIEF_WAITS_PER_REQUEST,
-                                TimeUnit.MILLISECONDS)
-                        .onFailure(failure -> noteIfLate(breaker, failure))
-                        .otherwise(failure -> silent(node));
+        if (isTrial) {
+            return Future.succeededFuture(silent(node));
+        }
+        return withinBriefTime(answer, breaker).otherwise(failure -> silent(node));
+    }
+
+    /** A refused connection fails at once each time, so only time-outs open the circuit. */
+    private Future<Reply> withinBriefTime(Future<Reply> answer, CircuitBreaker breaker) {
+        Promise<Reply> first = Promise.promise();
+        // The timer outlives the request, and must not keep its reply in memory.
+        var waiting = new AtomicReference<>(first);
+        answer.onComplete(
+                result -> {
+                    if (waiting.getAndSet(null) != null) {
+                        first.handle(result);
+                    }
+                });
+        scheduler.schedule(
+                requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
+                () -> {
+                    Promise<Reply> late = waiting.getAndSet(null);
+                    if (late != null) {
+                        breaker.late();
+                        late.fail("no reply in time");
+                    }
+                });
+        return first.future();
     }
 
     /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */
     public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
-        WalrusClient client = pool.client(node, wait.topic());
-        return wait.isAtSharedCursor()
-                ? client.waitForShared(wait.topic(), wait.timeoutMillis())
-                : client.waitFor(
-                        wait.topic(),
-                        new Place(wait.segment(), wait.offset()),
-                        wait.timeoutMillis());
-    }
-
-    /** A refused connection fails at once each time, so only time-outs open the circuit. */
-    private static void noteIfLate(CircuitBreaker breaker, Throwable failure) {
-        if (failure instanceof TimeoutException) {
-            breaker.late();
-        }
+        return pool.waitAt(node, wait);
     }
 
     private static Reply silent(NodeMetadata node) {
@@ -138,7 +150,7 @@ public final class PeerLinks {
     }
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */
-    private static Future<Reply> send(WalrusClient client, Command.OnTopic command) {
+    private static Future<Reply> send(PeerTransport.Connection client, Command.OnTopic command) {
         return client.send(command)
                 .compose(
                         reply ->
@@ -215,7 +227,10 @@ public final class PeerLinks {
     }
 
     private static Future<ForwardedAppend> send(
-            WalrusClient client, List<Buffer> entries, boolean isAtomic, Wording wording) {
+            PeerTransport.Connection client,
+            List<Buffer> entries,
+            boolean isAtomic,
+            Wording wording) {
         if (isAtomic) {
             return client.send(wording.of(0, entries))
                     .otherwise(PeerLinks::failed)

@@ -1,13 +1,16 @@
 package io.walrus.node.peer;
 
+import com.alipay.sofa.jraft.rpc.Connection;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetClientOptions;
+import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.protocol.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,7 @@ import java.util.function.Function;
  * Connections to other nodes. Each event loop has its own, so that a reply comes back on the thread
  * of its caller without waking another one. Any thread may call.
  */
-final class PeerPool {
+final class PeerPool implements PeerTransport {
 
     static final int IN_FLIGHT_MAX = 20_000;
     private static final long PENDING_BYTES_MAX = 64L << 20;
@@ -57,17 +60,30 @@ final class PeerPool {
         return node.clientHost() + ":" + node.clientPort();
     }
 
-    /** For calls whose order does not matter. */
-    WalrusClient client(NodeMetadata node, String topic) {
-        return client(addressOf(node), topic);
+    @Override
+    public Connection forRequests(NodeMetadata node, String topic) {
+        return client(addressOf(node), topic)::send;
+    }
+
+    @Override
+    public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
+        WalrusClient client = client(addressOf(node), wait.topic());
+        return wait.isAtSharedCursor()
+                ? client.waitForShared(wait.topic(), wait.timeoutMillis())
+                : client.waitFor(
+                        wait.topic(),
+                        new Place(wait.segment(), wait.offset()),
+                        wait.timeoutMillis());
     }
 
     /** For replicas; whoever calls, the order of the calls is kept. */
-    WalrusClient forReplicas(NodeMetadata node, String topic, boolean isUrgent) {
+    @Override
+    public Connection forReplicas(NodeMetadata node, String topic, boolean isUrgent) {
         int line = Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
         int index = isUrgent ? URGENT_LINES + line : SLOW_LINES + line;
         return clients.computeIfAbsent(
-                new Line(addressOf(node), Optional.empty(), index), this::connect);
+                        new Line(addressOf(node), Optional.empty(), index), this::connect)
+                ::send;
     }
 
     private WalrusClient client(String address, String topic) {
@@ -79,7 +95,9 @@ final class PeerPool {
      * For calls that must keep the order of their topic: they use the connection of those in
      * flight, and fail if that one is closing.
      */
-    <T> Future<T> inOrder(NodeMetadata node, String topic, Function<WalrusClient, Future<T>> call) {
+    @Override
+    public <T> Future<T> inOrder(
+            NodeMetadata node, String topic, Function<Connection, Future<T>> call) {
         var there = new Destination(addressOf(node), topic);
         Busy taken =
                 busy.compute(
@@ -88,7 +106,7 @@ final class PeerPool {
                                 before == null
                                         ? new Busy(client(there.address(), topic), 1)
                                         : new Busy(before.client(), before.calls() + 1));
-        return call.apply(taken.client()).onComplete(ended -> ended(there));
+        return call.apply(taken.client()::send).onComplete(ended -> ended(there));
     }
 
     private void ended(Destination there) {
@@ -131,15 +149,15 @@ final class PeerPool {
                         .setHostnameVerificationAlgorithm(tls.getHostnameVerificationAlgorithm());
     }
 
-    /** Calls from now on take new connections; those that are open finish what is under way. */
-    void reconnect() {
+    @Override
+    public void reconnect() {
         var old = List.copyOf(clients.values());
         clients.clear();
         old.forEach(WalrusClient::close);
     }
 
-    /** Closes the connections to all other addresses, after what is under way. */
-    void keepOnly(Set<String> addresses) {
+    @Override
+    public void keepOnly(Set<String> addresses) {
         clients.forEach(
                 (line, client) -> {
                     if (!addresses.contains(line.address()) && clients.remove(line, client)) {
@@ -148,8 +166,8 @@ final class PeerPool {
                 });
     }
 
-    /** Closes all connections, after what is under way. */
-    Future<Void> close() {
+    @Override
+    public Future<Void> close() {
         var closing = new ArrayList<Future<Void>>();
         clients.values().forEach(client -> closing.add(client.close()));
         return Future.join(closing).mapEmpty();

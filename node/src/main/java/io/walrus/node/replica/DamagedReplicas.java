@@ -1,75 +1,130 @@
 package io.walrus.node.replica;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Removes this node's copy of a sealed segment when a part of it cannot be read any more, so that
- * it is copied anew. Before that another node has to read all of its own copy: two copies may be
- * damaged in different places. Any thread; nothing blocks.
+ * Removes this node's copy of a sealed segment if a part of it is unreadable or missing, so that it
+ * is copied anew; one segment at a time. Before that another node has to read all of its own copy:
+ * two copies may be damaged in different places. Any thread; nothing blocks.
  */
 final class DamagedReplicas {
 
     private static final System.Logger LOG = System.getLogger(DamagedReplicas.class.getName());
 
-    /** Every read of the damaged entry tells of it again. */
-    private static final long AGAIN_MILLIS = 10_000;
-
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final SegmentCopier copier;
-    private final ReplicaLinks links;
-    private final Set<StoredSegment> known = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger attempts = new AtomicInteger();
+    private final Stalls stalls;
+    private final SerialTask replacing = new SerialTask(this::replaceNext);
+    private final Queue<StoredSegment> due = new ConcurrentLinkedQueue<>();
+
+    /** Queued or tried in this period. Every read of a damaged entry reports it again. */
+    private final Set<StoredSegment> seen = ConcurrentHashMap.newKeySet();
 
     DamagedReplicas(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
             SegmentCopier copier,
-            ReplicaLinks links) {
+            Stalls stalls) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.copier = copier;
-        this.links = links;
+        this.stalls = stalls;
     }
 
-    /** An entry of that segment could not be read here. */
+    /** Periodically: compares each sealed segment that this node should hold with its log. */
+    void monitor() {
+        if (replacing.isIdle()) {
+            seen.clear();
+        }
+        for (TopicMetadata topic : metadata.view().topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (isHeld(segment)) {
+                    replace(StoredSegment.of(topic, segment.number()));
+                }
+            }
+        }
+    }
+
+    /** Replaces this node's copy of the segment if that is sealed and damaged. */
     void replace(StoredSegment segment) {
-        ClusterMetadata view = metadata.view();
-        Optional<SegmentMetadata> sealed =
-                view.segment(segment.id())
-                        .filter(one -> one.state() == SegmentState.SEALED)
-                        .filter(one -> segment.isAt(self.nodeId(), self.storeId(), view));
+        if (damaged(segment).isPresent() && seen.add(segment)) {
+            due.add(segment);
+            replacing.request();
+        }
+    }
+
+    private boolean isHeld(SegmentMetadata segment) {
+        return segment.count().orElse(0) > 0 && segment.isAt(self.nodeId(), self.storeId());
+    }
+
+    private Optional<SegmentMetadata> damaged(StoredSegment segment) {
+        ReplicaStore here = store.replicas();
+        return segment.knownIn(metadata.view())
+                .filter(this::isHeld)
+                .filter(
+                        known ->
+                                here.isDamaged(segment)
+                                        || here.count(segment) < known.count().getAsLong());
+    }
+
+    private CompletionStage<?> replaceNext() {
+        StoredSegment segment = due.poll();
+        if (!due.isEmpty()) {
+            replacing.request();
+        }
+        Optional<SegmentMetadata> known = Optional.ofNullable(segment).flatMap(this::damaged);
+        if (known.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        Stalls.Work work =
+                segment.track(stalls, Stalls.Kind.COPY, () -> damaged(segment).isPresent());
         List<Integer> others =
-                sealed.stream()
-                        .flatMap(one -> one.holders(view).stream())
+                known.get().holders(metadata.view()).stream()
                         .filter(node -> node != self.nodeId())
                         .toList();
-        if (others.isEmpty() || !known.add(segment)) {
-            return;
-        }
-        int other = others.get(Math.floorMod(attempts.getAndIncrement(), others.size()));
-        copier.check(segment, sealed.get().count().getAsLong(), other)
-                .thenCompose(whole -> copier.remove(segment, () -> remove(segment)))
-                .whenComplete((done, failure) -> tell(segment, other, failure));
+        return copier.findWhole(segment, known.get().count().getAsLong(), others, work::progressed)
+                .thenCompose(
+                        other ->
+                                copier.remove(segment, () -> remove(segment))
+                                        .thenApply(removed -> other))
+                .whenComplete(
+                        (other, failure) -> {
+                            if (failure == null) {
+                                LOG.log(
+                                        System.Logger.Level.WARNING,
+                                        "{0} was damaged on this node and is copied anew; node {1} has all of it",
+                                        segment,
+                                        Integer.toString(other));
+                            } else {
+                                work.failed(
+                                        "it is damaged on this node, and stays until another node has read all of it: "
+                                                + Refusals.of(failure).message());
+                            }
+                        });
     }
 
     private CompletionStage<Void> remove(StoredSegment segment) {
@@ -80,18 +135,8 @@ final class DamagedReplicas {
                                 outcome.isApplied()
                                         ? store.replicas().drop(segment)
                                         : CompletableFuture.failedStage(
-                                                new IllegalStateException(outcome.toString())));
-    }
-
-    private void tell(StoredSegment segment, int other, Throwable failure) {
-        links.later(AGAIN_MILLIS, () -> known.remove(segment));
-        LOG.log(
-                System.Logger.Level.WARNING,
-                failure == null
-                        ? "{0} was damaged on this node and is copied anew; node {1} has all of it"
-                        : "{0} is damaged on this node and stays, since node {1} did not read all of it: {2}",
-                segment,
-                Integer.toString(other),
-                failure == null ? "" : Refusals.of(failure).message());
+                                                new RefusedException(
+                                                        Refusals.of(
+                                                                outcome, "it is proposed again"))));
     }
 }

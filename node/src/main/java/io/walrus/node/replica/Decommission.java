@@ -10,6 +10,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +30,7 @@ final class Decommission {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final ReplicaLinks links;
+    private final Stalls stalls;
     private final Supplier<Set<Integer>> liveNodes;
     private CompletableFuture<Void> running;
 
@@ -36,7 +38,9 @@ final class Decommission {
             LeaseHolder self,
             MetadataService metadata,
             ReplicaLinks links,
-            Supplier<Set<Integer>> liveNodes) {
+            Supplier<Set<Integer>> liveNodes,
+            Stalls stalls) {
+        this.stalls = stalls;
         this.self = self;
         this.metadata = metadata;
         this.links = links;
@@ -100,14 +104,12 @@ final class Decommission {
         }
         var replica = new Replica(target.get().id(), target.get().storeId());
         StoredSegment stored = StoredSegment.of(topic, segment.number());
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        Stalls.Work work = stored.track(stalls, Stalls.Kind.COPY, () -> !ended.isDone());
+        var targets = new SealQuorum.Targets(List.of(replica), List.of(), 1);
         return SealQuorum.of(
-                        links,
-                        stored,
-                        segment.count().getAsLong(),
-                        self.nodeId(),
-                        List.of(replica),
-                        List.of(),
-                        1)
+                        links, stored, segment.count().getAsLong(), self.nodeId(), targets, work)
+                .whenComplete((copied, failure) -> ended.complete(null))
                 .thenCompose(
                         copied ->
                                 metadata.propose(

@@ -8,9 +8,14 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,122 +32,155 @@ import java.util.function.Supplier;
  */
 final class RecoveryRun {
 
-    /** How long further answers are waited for when there are enough. */
-    private static final long GRACE_MILLIS = 50;
+    private static final System.Logger LOG = System.getLogger(RecoveryRun.class.getName());
 
-    private static final long AGAIN_MILLIS = 50;
-    private static final long MILLIS_MAX = 20_000;
+    /**
+     * How long a live replica is waited for when there are enough answers without it. Another one
+     * may have lost entries without knowing, for example in a power cut before they were synced.
+     */
+    private static final long LIVE_MILLIS_MAX = 2_000;
+
+    private static final long RETRY_MILLIS = 50;
+    private static final long MILLIS_MAX = 6_000;
 
     private final MetadataService metadata;
     private final ReplicaLinks links;
     private final Supplier<Set<Integer>> liveNodes;
     private final TopicMetadata topic;
     private final SegmentMetadata segment;
+    private final StoredSegment stored;
+    private final Stalls.Work work;
+    private final Retry retry;
+
     private final List<SegmentRecovery.Answer> answers = new ArrayList<>();
-    private final CompletableFuture<List<SegmentRecovery.Answer>> enough =
-            new CompletableFuture<>();
+    private final CompletableFuture<Void> enough = new CompletableFuture<>();
 
     RecoveryRun(
             MetadataService metadata,
             ReplicaLinks links,
             Supplier<Set<Integer>> liveNodes,
             TopicMetadata topic,
-            SegmentMetadata segment) {
+            SegmentMetadata segment,
+            Stalls.Work work) {
         this.metadata = metadata;
         this.links = links;
         this.liveNodes = liveNodes;
         this.topic = topic;
         this.segment = segment;
+        this.stored = StoredSegment.of(topic, segment.number());
+        this.work = work;
+        this.retry = Retry.every(links.scheduler(), RETRY_MILLIS);
+    }
+
+    /** Whether the segment still waits for its count, and can get one. */
+    static boolean isNeeded(StoredSegment segment, ClusterMetadata view) {
+        return segment.knownIn(view)
+                .filter(known -> known.state() == SegmentState.SEALING && !known.isLost(view))
+                .isPresent();
     }
 
     /** Completes with what became of the proposal. */
     CompletionStage<Outcome> begin() {
         segment.copies().forEach(this::fence);
-        links.later(
-                MILLIS_MAX,
-                () -> enough.completeExceptionally(new IllegalStateException(missing())));
-        return enough.thenCompose(this::sealAndPropose);
+        retry.await(() -> isOver() || isSufficient(answers()), MILLIS_MAX)
+                .thenCompose(
+                        some ->
+                                retry.await(
+                                        () ->
+                                                isOver()
+                                                        || !isSufficient(answers())
+                                                        || !awaitsLiveReplica(),
+                                        LIVE_MILLIS_MAX))
+                .thenRun(() -> enough.complete(null));
+        return enough.thenCompose(over -> sealAndPropose(answers()));
     }
 
-    private String missing() {
-        return "expected answers of %d of the replicas of segment %d of %s on nodes %s, found %s"
-                .formatted(
-                        answersNeeded(),
-                        segment.number(),
-                        topic.name(),
-                        segment.replicas(),
-                        answers);
+    private boolean isOver() {
+        return enough.isDone() || !isNeeded(stored, metadata.view());
     }
 
     private void fence(Replica replica) {
-        if (enough.isDone() || !replica.isIn(metadata.view())) {
-            return;
-        }
-        links.ask(
-                        replica.node(),
-                        new Command.Fence(topic.name(), segment.number(), segment.epoch()))
-                .onComplete(
-                        answer -> {
-                            if (answer.result() instanceof Reply.Json json) {
-                                add(SegmentRecovery.Answer.of(replica, json.text()));
-                            } else {
-                                links.later(AGAIN_MILLIS, () -> fence(replica));
-                            }
-                        });
+        var request = new Command.Fence(topic.name(), segment.number(), segment.epoch());
+        retry.run(
+                        () -> links.ask(replica.node(), stored, request),
+                        () -> isOver() || !replica.isIn(metadata.view()),
+                        failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
+                .thenAccept(
+                        reply ->
+                                add(
+                                        SegmentRecovery.Answer.of(
+                                                replica, ((Reply.Json) reply).text())));
     }
 
     private void add(SegmentRecovery.Answer answer) {
-        int count;
         synchronized (this) {
             answers.add(answer);
-            count = answers.size();
         }
-        if (count == segment.replicas().size()) {
-            finish();
-        } else if (count == answersNeeded()) {
-            links.later(GRACE_MILLIS, this::finish);
+        if (answers().size() == segment.replicas().size()) {
+            enough.complete(null);
         }
     }
 
-    /** Where fewer are left in the cluster, the leader's store is among them and has everything. */
-    private int answersNeeded() {
-        return Math.min(segment.answersNeeded(), segment.holders(metadata.view()).size());
+    private synchronized List<SegmentRecovery.Answer> answers() {
+        return List.copyOf(answers);
     }
 
-    private void finish() {
-        List<SegmentRecovery.Answer> all;
-        synchronized (this) {
-            all = List.copyOf(answers);
-        }
-        enough.complete(all);
+    private boolean isSufficient(List<SegmentRecovery.Answer> told) {
+        ClusterMetadata view = metadata.view();
+        return isNeeded(stored, view)
+                && SegmentRecovery.isSufficient(segment, segment.holders(view), told);
+    }
+
+    private boolean awaitsLiveReplica() {
+        List<Integer> answered = nodesOf(answers());
+        Set<Integer> live = liveNodes.get();
+        return segment.holders(metadata.view()).stream()
+                .anyMatch(node -> live.contains(node) && !answered.contains(node));
+    }
+
+    private static List<Integer> nodesOf(List<SegmentRecovery.Answer> told) {
+        return told.stream().map(answer -> answer.replica().node()).toList();
     }
 
     private CompletionStage<Outcome> sealAndPropose(List<SegmentRecovery.Answer> told) {
-        SegmentRecovery found = SegmentRecovery.from(told);
-        ClusterMetadata view = metadata.view();
-        int needed = Math.min(segment.ackQuorum(), view.nodes().size());
-        Set<Integer> live = liveNodes.get();
-        List<Integer> answered = told.stream().map(answer -> answer.replica().node()).toList();
-        List<Replica> targets = SealTargets.of(view, answered, live, needed);
-        return SealQuorum.of(
-                        links,
-                        StoredSegment.of(topic, segment.number()),
-                        found.count(),
-                        found.source().node(),
-                        targets,
-                        SealTargets.spares(view, targets, live),
-                        needed)
-                .thenCompose(holders -> propose(found, holders));
+        if (!isSufficient(told)) {
+            throw new RefusedException(
+                    ErrorCode.NO_LEADER,
+                    "expected %d undamaged replicas among nodes %s to answer, found %s; start the missing nodes"
+                            .formatted(
+                                    segment.answersNeeded(),
+                                    segment.replicas(),
+                                    nodesOf(SegmentRecovery.healthy(told))));
+        }
+        SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
+        SealQuorum.Targets targets =
+                SealTargets.withSpares(metadata.view(), segment, nodesOf(told), liveNodes.get());
+        return SealQuorum.of(links, stored, found.count(), found.source().node(), targets, work)
+                .thenCompose(holders -> propose(found, holders))
+                .thenApply(outcome -> warnIfIncomplete(outcome, found, told));
+    }
+
+    private Outcome warnIfIncomplete(
+            Outcome outcome, SegmentRecovery found, List<SegmentRecovery.Answer> told) {
+        if (outcome.isApplied() && !segment.isWholeAt(nodesOf(SegmentRecovery.healthy(told)))) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} was sealed with the {1} entries that nodes {2} can read. Its other replicas are gone or damaged, so later entries may be lost",
+                    stored,
+                    Long.toString(found.count()),
+                    nodesOf(told));
+        }
+        return outcome;
     }
 
     private CompletionStage<Outcome> propose(SegmentRecovery found, List<Replica> holders) {
         return metadata.propose(
                 new MetadataCommand.SealReplicated(
-                        StoredSegment.of(topic, segment.number()).id(),
+                        stored.id(),
                         segment.epoch(),
                         found.source().storeId(),
                         found.count(),
-                        found.cursor(),
+                        found.cursor().within(segment.number(), found.count()),
                         next(),
                         holders));
     }

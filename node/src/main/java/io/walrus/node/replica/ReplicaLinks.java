@@ -1,17 +1,24 @@
 package io.walrus.node.replica;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.peer.PeerLinks;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -25,56 +32,119 @@ final class ReplicaLinks {
 
     private final int self;
     private final MetadataService metadata;
+    private final Scheduler scheduler;
     private final Sender ordered;
     private final Sender unordered;
-    private BiConsumer<Command.OnTopic, Consumer<Reply>> here;
+    private BiConsumer<Command.Pinned, Consumer<Reply>> here;
 
-    ReplicaLinks(int self, MetadataService metadata, PeerLinks peers) {
-        this(
-                self,
-                metadata,
-                (node, command) -> peers.replicate(node, command),
-                (node, command) -> peers.askReplica(node, command));
-    }
+    /** By node, so that a node that is down is logged once and not for each of its segments. */
+    private final Map<Integer, FailureLog> unanswered = new ConcurrentHashMap<>();
 
-    ReplicaLinks(int self, MetadataService metadata, Sender ordered, Sender unordered) {
+    ReplicaLinks(
+            int self,
+            MetadataService metadata,
+            Scheduler scheduler,
+            Sender ordered,
+            Sender unordered) {
         this.self = self;
         this.metadata = metadata;
+        this.scheduler = scheduler;
         this.ordered = ordered;
         this.unordered = unordered;
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
-    void answerHere(BiConsumer<Command.OnTopic, Consumer<Reply>> requests) {
+    void answerHere(BiConsumer<Command.Pinned, Consumer<Reply>> requests) {
         here = requests;
     }
 
-    /** Entries and cursors, in the order of the calls; fails if no reply came. */
+    /**
+     * Entries and cursors, in the order of the calls; fails if no reply came. Their epoch
+     * identifies the topic, because epochs keep rising when a topic is deleted and created again.
+     */
     Future<Reply> replicate(int node, Command.OnTopic command) {
         return to(node, command, ordered);
     }
 
-    /** Anything else; entries do not wait behind it. Fails if no reply came. */
-    Future<Reply> ask(int node, Command.OnTopic command) {
-        if (node != self) {
-            return to(node, command, unordered);
-        }
+    /**
+     * Any other request about a segment; entries do not wait behind it. Fails with a {@link
+     * RefusedException} that names the node if the reply is an error, or if none came.
+     */
+    CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
+        var pinned = new Command.Pinned(segment.topic().id(), 0, command);
         Promise<Reply> answer = Promise.promise();
-        here.accept(command, answer::tryComplete);
-        return answer.future();
+        if (node == self) {
+            here.accept(pinned, answer::tryComplete);
+        } else {
+            to(node, pinned, unordered).onComplete(answer);
+        }
+        return unlessRefused(node, answer.future());
+    }
+
+    /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
+    static CompletionStage<Reply> unlessRefused(int node, Future<Reply> answer) {
+        var result = new CompletableFuture<Reply>();
+        answer.onComplete(
+                ended -> {
+                    if (ended.failed()) {
+                        result.completeExceptionally(new NoReplyException(node, ended.cause()));
+                    } else if (ended.result() instanceof Reply.Err err) {
+                        result.completeExceptionally(
+                                new RefusedException(
+                                        err.code(),
+                                        "node %d answered: %s".formatted(node, err.message())));
+                    } else {
+                        result.complete(ended.result());
+                    }
+                });
+        return result;
+    }
+
+    /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */
+    static Optional<String> refusalIn(Throwable failure) {
+        return failure instanceof NoReplyException || failure.getCause() instanceof NoReplyException
+                ? Optional.empty()
+                : Optional.of(Refusals.of(failure).message());
     }
 
     private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
         Optional<NodeMetadata> member = metadata.view().node(node);
-        return member.isEmpty()
-                ? Future.failedFuture("node " + node + " is no member")
-                : sender.send(member.get(), command);
+        if (member.isEmpty()) {
+            return Future.failedFuture("it is not a member");
+        }
+        return sender.send(member.get(), command).andThen(answer -> note(node, answer));
     }
 
-    void later(long millis, Runnable work) {
-        Executor inTime =
-                CompletableFuture.delayedExecutor(
-                        millis, TimeUnit.MILLISECONDS, ForkJoinPool.commonPool());
-        inTime.execute(work);
+    private void note(int node, AsyncResult<Reply> answer) {
+        if (answer.failed()) {
+            unanswered
+                    .computeIfAbsent(node, id -> new FailureLog(() -> "replication to node " + id))
+                    .failed(String.valueOf(answer.cause().getMessage()));
+        } else if (!unanswered.isEmpty()) {
+            Optional.ofNullable(unanswered.remove(node)).ifPresent(FailureLog::succeeded);
+        }
+    }
+
+    /** What the metadata on this node says about a segment; empty once it is deleted or removed. */
+    Optional<SegmentMetadata> known(StoredSegment segment) {
+        return segment.knownIn(metadata.view());
+    }
+
+    int self() {
+        return self;
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
+    }
+
+    private static final class NoReplyException extends RefusedException {
+        private static final long serialVersionUID = 1L;
+
+        NoReplyException(int node, Throwable cause) {
+            super(
+                    ErrorCode.NO_LEADER,
+                    "node %d did not answer: %s".formatted(node, cause.getMessage()));
+        }
     }
 }

@@ -3,12 +3,14 @@ package io.walrus.node.replica;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,6 +26,8 @@ import java.util.function.Supplier;
  * <p>Called periodically, by one thread at a time.
  */
 public final class ReplicaMonitor {
+
+    private static final System.Logger LOG = System.getLogger(ReplicaMonitor.class.getName());
 
     /** A leader that gets no acks for so long lets others find the count. */
     private static final long STALL_NANOS = 1_500_000_000L;
@@ -88,12 +92,15 @@ public final class ReplicaMonitor {
                     stalledNanos > STALL_NANOS
                             && liveHolders(view, known, live) < known.ackQuorum()
                             && live.size() > 1;
-            if (isStalled || hasNoQuorum(view, known)) {
-                giveUp(open.getKey(), Set.of());
+            if (hasNoQuorum(view, known)) {
+                giveUp(open.getKey(), Set.of(), "too few of its replicas are still members");
+            } else if (isStalled) {
+                giveUp(open.getKey(), Set.of(), "too few of its replicas are live");
             } else if (!wasPaused
                     && stalledNanos > LIVE_STALL_NANOS
                     && !known.replicas().containsAll(live)) {
-                giveUp(open.getKey(), open.getValue().silentFor(LIVE_STALL_NANOS));
+                Set<Integer> silent = open.getValue().silentFor(LIVE_STALL_NANOS);
+                giveUp(open.getKey(), silent, "nodes " + silent + " do not confirm its entries");
             }
         }
         replication.retry();
@@ -110,11 +117,42 @@ public final class ReplicaMonitor {
         return now - resumedNanos < LIVE_STALL_NANOS;
     }
 
-    private void giveUp(StoredSegment segment, Set<Integer> avoided) {
-        if (givingUp.add(segment)) {
-            rollover.giveUp(segment.id(), avoided)
-                    .whenComplete((done, failure) -> givingUp.remove(segment));
+    private void giveUp(StoredSegment segment, Set<Integer> avoided, String why) {
+        if (!givingUp.add(segment)) {
+            return;
         }
+        rollover.giveUp(segment, avoided)
+                .whenComplete(
+                        (done, failure) -> {
+                            givingUp.remove(segment);
+                            if (failure == null) {
+                                replication.close(segment);
+                                LOG.log(
+                                        System.Logger.Level.WARNING,
+                                        "this node gave up the leadership of {0}, because {1}",
+                                        segment,
+                                        why);
+                            }
+                        });
+    }
+
+    /**
+     * This node's copy of a segment is damaged. Other replicas serve and repair only sealed
+     * segments, so damage ends an open one. Any thread.
+     */
+    public void onDamage(StoredSegment segment) {
+        boolean isLedHere = openReplica(segment).filter(self::opened).isPresent();
+        if (isLedHere) {
+            rollover.start(segment).thenRun(() -> replication.replaceDamaged(segment));
+        } else {
+            replication.replaceDamaged(segment);
+        }
+    }
+
+    private Optional<SegmentMetadata> openReplica(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .filter(known -> known.state() == SegmentState.OPEN && known.isReplicated())
+                .filter(known -> known.isAt(self.nodeId(), self.storeId()));
     }
 
     /** Too many of its replicas have left the cluster: none of them will ever answer. */
@@ -127,7 +165,7 @@ public final class ReplicaMonitor {
         StoredSegment next;
         while (rolling.get() < ROLLOVERS_MAX && (next = due.poll()) != null) {
             rolling.incrementAndGet();
-            rollover.start(next.id()).whenComplete((done, failure) -> rolling.decrementAndGet());
+            rollover.start(next).whenComplete((done, failure) -> rolling.decrementAndGet());
         }
     }
 
@@ -162,6 +200,11 @@ public final class ReplicaMonitor {
                         due.add(segment);
                     }
                 });
+        for (StoredSegment segment : replication.damaged()) {
+            openReplica(segment)
+                    .filter(known -> known.leaderNode() != self.nodeId())
+                    .ifPresent(known -> replication.askToRoll(segment, known.leaderNode()));
+        }
         replication.monitor();
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
@@ -12,6 +13,8 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stalls;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,19 +22,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Copies sealed segments to this node that have too few replicas, one at a time and slowly, so that
  * clients do not notice; and removes those that others have enough of. A copy that was interrupted
- * goes on where it was. Any thread; nothing blocks.
+ * resumes where it was. A lost segment is restored if this node finds all of it in its log. Any
+ * thread; nothing blocks.
  */
 final class ReplicaRepair {
-
-    private static final System.Logger LOG = System.getLogger(ReplicaRepair.class.getName());
 
     /** After each mebibyte: some 40 MiB a second. */
     private static final long PAUSE_MILLIS = 25;
@@ -49,14 +51,15 @@ final class ReplicaRepair {
     private final Supplier<Set<Integer>> liveNodes;
     private final LongSupplier clockNanos;
 
-    private final AtomicBoolean isCopying = new AtomicBoolean();
+    private final Stalls stalls;
+    private final SerialTask copying = new SerialTask(this::copyNext);
 
     /** When each node was seen last; touched by the periodic caller only. */
     private final Map<Integer, Long> seenNanos = new HashMap<>();
 
     private volatile Set<Integer> absent = Set.of();
 
-    /** Used by whoever has set {@link #isCopying}. */
+    /** Used by one round of {@link #copying} at a time. */
     private String lastTopic = "";
 
     /** Likewise. Each pass over all segments tries another source. */
@@ -71,7 +74,9 @@ final class ReplicaRepair {
             SegmentStore store,
             SegmentCopier copier,
             Supplier<Set<Integer>> liveNodes,
-            LongSupplier clockNanos) {
+            LongSupplier clockNanos,
+            Stalls stalls) {
+        this.stalls = stalls;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -96,44 +101,54 @@ final class ReplicaRepair {
                                 .filter(seen -> now - seen.getValue() > ABSENT_NANOS)
                                 .map(Map.Entry::getKey)
                                 .toList());
-        copyNext();
+        copying.request();
     }
 
-    private void copyNext() {
-        if (!isCopying.compareAndSet(false, true)) {
-            return;
-        }
+    private CompletionStage<?> copyNext() {
         Optional<Task> next = next(metadata.view());
         if (next.isEmpty()) {
             failed.clear();
             pass++;
-            isCopying.set(false);
-            return;
+            return CompletableFuture.completedStage(null);
         }
-        Task task = next.get();
-        copy(task).whenComplete((outcome, failure) -> ended(task.segment(), outcome, failure));
+        StoredSegment segment = next.get().segment();
+        Stalls.Work work = segment.track(stalls, Stalls.Kind.COPY, () -> isMissingHere(segment));
+        return copy(next.get(), new SegmentCopier.Pace(PAUSE_MILLIS, work::progressed))
+                .whenComplete((outcome, failure) -> ended(segment, work, outcome, failure));
     }
 
-    private void ended(StoredSegment segment, Outcome outcome, Throwable failure) {
-        boolean goesOn = true;
+    private boolean isMissingHere(StoredSegment segment) {
+        ClusterMetadata view = metadata.view();
+        return segment.knownIn(view)
+                .flatMap(
+                        known ->
+                                taskOf(
+                                        view,
+                                        view.topic(segment.topic().name()).orElseThrow(),
+                                        known,
+                                        0))
+                .isPresent();
+    }
+
+    private void ended(
+            StoredSegment segment, Stalls.Work work, Outcome outcome, Throwable failure) {
         if (segment.isRemovedIn(metadata.view())) {
             dropIfHeld(segment);
         } else if (failure != null || !outcome.isApplied()) {
             failed.add(segment);
-            goesOn = failed.size() % FAILURES_PER_PERIOD != 0;
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "{0} is not copied to this node yet, it is tried again: {1}",
-                    segment,
-                    failure == null ? outcome : Refusals.of(failure).message());
+            work.failed(
+                    (failure == null
+                                    ? Refusals.of(outcome, "it is proposed again")
+                                    : Refusals.of(failure))
+                            .message());
+            if (failed.size() % FAILURES_PER_PERIOD == 0) {
+                return;
+            }
         }
-        isCopying.set(false);
-        if (goesOn) {
-            copyNext();
-        }
+        copying.request();
     }
 
-    /** A segment to copy, and a node that has it. */
+    /** A segment to copy, and a node that has it; this node itself if the segment is lost. */
     private record Task(StoredSegment segment, long count, int from) {}
 
     /** Goes on with the topic of the last copy, and begins again at the end. */
@@ -148,13 +163,23 @@ final class ReplicaRepair {
 
     private Optional<Task> next(ClusterMetadata view, Collection<TopicMetadata> topics) {
         for (TopicMetadata topic : topics) {
-            int wanted = view.replicasOf(topic);
+
             for (SegmentMetadata segment : topic.segments()) {
-                if (segment.state() == SegmentState.SEALED && !segment.isSealedEmpty()) {
-                    Optional<Task> task = taskOf(view, topic, segment, wanted);
-                    if (task.isPresent()) {
-                        return task;
-                    }
+                if (segment.state() != SegmentState.SEALED
+                        || segment.isAt(self.nodeId(), self.storeId())) {
+                    continue;
+                }
+                Optional<Task> task =
+                        taskOf(view, topic, segment, pass)
+                                .filter(one -> !failed.contains(one.segment()));
+                if (task.isPresent()) {
+                    return task;
+                }
+                StoredSegment stored = StoredSegment.of(topic, segment.number());
+                if ((segment.isSealedEmpty()
+                                || present(view, segment).size() >= view.replicasOf(topic))
+                        && !copier.isWanted(stored)) {
+                    dropIfHeld(stored);
                 }
             }
         }
@@ -162,26 +187,31 @@ final class ReplicaRepair {
     }
 
     private Optional<Task> taskOf(
-            ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment, int wanted) {
-        if (segment.isAt(self.nodeId(), self.storeId())) {
+            ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment, int attempt) {
+        if (segment.isSealedEmpty() || segment.isAt(self.nodeId(), self.storeId())) {
             return Optional.empty();
         }
         StoredSegment stored = StoredSegment.of(topic, segment.number());
-        List<Integer> there =
-                segment.holders(view).stream().filter(node -> !absent.contains(node)).toList();
-        if (there.size() >= wanted) {
-            if (!copier.isWanted(stored)) {
-                dropIfHeld(stored);
-            }
-            return Optional.empty();
+        long count = segment.count().getAsLong();
+        if (segment.isLost(view)) {
+            boolean isHere =
+                    store.replicas().count(stored) >= count && !store.replicas().isDamaged(stored);
+            return isHere ? Optional.of(new Task(stored, count, self.nodeId())) : Optional.empty();
         }
-        return !there.isEmpty() && !failed.contains(stored) && isNext(view, segment, there)
+        List<Integer> there = present(view, segment);
+        return !there.isEmpty()
+                        && there.size() < view.replicasOf(topic)
+                        && isNext(view, segment, there)
                 ? Optional.of(
                         new Task(
                                 stored,
-                                segment.count().getAsLong(),
-                                there.get(Math.floorMod(pass + segment.number(), there.size()))))
+                                count,
+                                there.get(Math.floorMod(attempt + segment.number(), there.size()))))
                 : Optional.empty();
+    }
+
+    private List<Integer> present(ClusterMetadata view, SegmentMetadata segment) {
+        return segment.holders(view).stream().filter(node -> !absent.contains(node)).toList();
     }
 
     /** Each live node without the segment is asked in its turn, so that two do not copy it. */
@@ -200,17 +230,23 @@ final class ReplicaRepair {
         }
     }
 
-    private CompletionStage<Outcome> copy(Task task) {
-        return copier.copy(task.segment(), task.count(), task.from(), PAUSE_MILLIS, true)
-                .thenCompose(copied -> change(task.segment()));
-    }
-
-    private CompletionStage<Outcome> change(StoredSegment segment) {
-        return metadata.propose(
-                new ChangeReplica(
-                        segment.id(),
-                        segment.topic().id(),
-                        new Replica(self.nodeId(), self.storeId()),
-                        true));
+    private CompletionStage<Outcome> copy(Task task, SegmentCopier.Pace pace) {
+        StoredSegment segment = task.segment();
+        var here = new Replica(self.nodeId(), self.storeId());
+        if (task.from() == self.nodeId()) {
+            return copier.checkHere(segment, task.count(), pace)
+                    .thenCompose(whole -> store.replicas().seal(segment, task.count()))
+                    .thenCompose(
+                            durable ->
+                                    metadata.propose(
+                                            new MetadataCommand.RestoreSegment(
+                                                    segment.id(), segment.topic().id(), here)));
+        }
+        return copier.copy(segment, task.count(), task.from(), pace, true)
+                .thenCompose(
+                        copied ->
+                                metadata.propose(
+                                        new ChangeReplica(
+                                                segment.id(), segment.topic().id(), here, true)));
     }
 }

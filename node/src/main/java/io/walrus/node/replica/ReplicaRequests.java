@@ -1,5 +1,6 @@
 package io.walrus.node.replica;
 
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -11,13 +12,14 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -35,13 +37,21 @@ public final class ReplicaRequests {
     /** A copy that takes longer goes on behind its answer. */
     private static final long COPY_MILLIS = 500;
 
+    private static final String COPYING = " is copying ";
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final SegmentCopier copier;
+    private final Scheduler scheduler;
 
     ReplicaRequests(
-            LeaseHolder self, MetadataService metadata, SegmentStore store, SegmentCopier copier) {
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            SegmentCopier copier,
+            Scheduler scheduler) {
+        this.scheduler = scheduler;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -49,8 +59,12 @@ public final class ReplicaRequests {
     }
 
     /** Answers any of the requests below; refuses other ones. */
-    void answer(Command.OnTopic request, Consumer<Reply> answer) {
-        Optional<TopicMetadata> topic = metadata.view().topic(request.topic());
+    void answer(Command.Pinned pinned, Consumer<Reply> answer) {
+        Command.OnTopic request = pinned.request();
+        Optional<TopicMetadata> topic =
+                metadata.view()
+                        .topic(request.topic())
+                        .filter(known -> known.id() == pinned.topicId());
         if (topic.isEmpty()) {
             answer.accept(Reply.Err.unknownTopic(request.topic()));
         } else if (request instanceof Command.Fence fence) {
@@ -84,7 +98,9 @@ public final class ReplicaRequests {
         CompletionStage<Long> last = null;
         long offset = request.offset();
         for (TimedEntry.Run run : TimedEntry.byTime(request.entries())) {
-            last = store.replicas().store(held, offset, run.entries(), run.appendedAt());
+            CompletionStage<Long> stored =
+                    store.replicas().store(held, offset, run.entries(), run.appendedAt());
+            last = last == null ? stored : last.thenCompose(before -> stored);
             offset += run.entries().size();
         }
         return last;
@@ -124,22 +140,38 @@ public final class ReplicaRequests {
      */
     private CompletionStage<Reply> fence(StoredSegment held) {
         boolean isSealed = store.replicas().isSealed(held);
+        boolean wasDamaged = store.replicas().isDamaged(held);
         return store.fence(held)
                 .thenCompose(count -> store.replicas().sync().thenApply(synced -> count))
                 .thenCompose(
                         count ->
                                 store.cursor(held.topic(), held.number())
-                                        .thenApply(cursor -> fenced(count, isSealed, cursor)));
+                                        .thenApply(
+                                                cursor ->
+                                                        fenced(
+                                                                held,
+                                                                count,
+                                                                isSealed,
+                                                                wasDamaged,
+                                                                cursor)));
     }
 
-    private static Reply fenced(long count, boolean isSealed, CursorPosition cursor) {
-        return new Reply.Json(
+    private Reply fenced(
+            StoredSegment held,
+            long count,
+            boolean isSealed,
+            boolean wasDamaged,
+            CursorPosition cursor) {
+        JsonObject answer =
                 new JsonObject()
                         .put("count", count)
                         .put("isSealed", isSealed)
                         .put("cursorSegment", cursor.segment())
-                        .put("cursorOffset", cursor.offset())
-                        .encode());
+                        .put("cursorOffset", cursor.offset());
+        if (wasDamaged || store.replicas().isDamaged(held)) {
+            answer.put("damaged", new JsonArray(store.replicas().damagedOffsets(held)));
+        }
+        return new Reply.Json(answer.encode());
     }
 
     /**
@@ -164,11 +196,13 @@ public final class ReplicaRequests {
         if (isNew) {
             copier.want(held);
         }
-        return copier.copy(held, request.count(), request.node(), 0, isNew)
-                .<Reply>thenApply(copied -> Reply.ok())
-                .toCompletableFuture()
-                .copy()
-                .completeOnTimeout(copying(held), COPY_MILLIS, TimeUnit.MILLISECONDS);
+        var reply = new CompletableFuture<Reply>();
+        answer(
+                reply::complete,
+                copier.copy(held, request.count(), request.node(), SegmentCopier.Pace.FULL, isNew)
+                        .thenApply(copied -> Reply.ok()));
+        scheduler.schedule(COPY_MILLIS, () -> reply.complete(copying(held)));
+        return reply;
     }
 
     /** Nobody counts on what is here: others have the sealed segment. */
@@ -182,7 +216,16 @@ public final class ReplicaRequests {
     private Reply copying(StoredSegment held) {
         return new Reply.Err(
                 ErrorCode.NO_LEADER,
-                "node %d is copying %s; ask again".formatted(self.nodeId(), held));
+                "node %d%s%s and has %d entries; ask again"
+                        .formatted(self.nodeId(), COPYING, held, copier.copied(held)));
+    }
+
+    /**
+     * Whether an answer to COPY says that the copy continues. Its text changes as the copy
+     * advances.
+     */
+    static boolean isStillCopying(Reply.Err answer) {
+        return answer.code() == ErrorCode.NO_LEADER && answer.message().contains(COPYING);
     }
 
     public void raw(TopicMetadata topic, Command.Raw request, Consumer<Reply> answer) {
@@ -228,11 +271,23 @@ public final class ReplicaRequests {
                                         : CompletableFuture.failedStage(
                                                 new RefusedException(
                                                         ErrorCode.NO_LEADER,
-                                                        "node %d does not do that for %s, which is %s"
+                                                        "the request does not match %s, which is %s"
                                                                 .formatted(
-                                                                        self.nodeId(),
                                                                         held,
-                                                                        known(held)))));
+                                                                        known(held)
+                                                                                .map(
+                                                                                        ReplicaRequests
+                                                                                                ::describe)
+                                                                                .orElse(
+                                                                                        "unknown here")))));
+    }
+
+    private static String describe(SegmentMetadata known) {
+        return "%s in epoch %d on nodes %s"
+                .formatted(
+                        known.state().name().toLowerCase(Locale.ROOT),
+                        known.epoch(),
+                        known.replicas());
     }
 
     private Optional<SegmentMetadata> known(StoredSegment held) {

@@ -3,11 +3,14 @@ package io.walrus.node.replica;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 
 /**
  * Sends the entries of one open segment to one of its other replicas, in order.
@@ -38,13 +41,13 @@ final class ReplicaSender {
 
         /** Whole writes from an offset on; none if they are not synced yet. */
         CompletionStage<List<Buffer>> read(long offset, int bytesMax);
-
-        void later(long millis, Runnable work);
     }
 
     private final Line line;
     private final LongConsumer stored;
-    private final LongSupplier clockNanos;
+    private final Scheduler scheduler;
+    private final Retry retry;
+    private final FailureLog log;
 
     /** The end of what was written, of what was sent, and of what is stored there. */
     private long end;
@@ -75,17 +78,19 @@ final class ReplicaSender {
     /**
      * @param stored told how many entries the replica has in a row
      */
-    ReplicaSender(Line line, LongConsumer stored, LongSupplier clockNanos) {
+    ReplicaSender(Line line, LongConsumer stored, Scheduler scheduler, FailureLog log) {
         this.line = line;
         this.stored = stored;
-        this.clockNanos = clockNanos;
+        this.scheduler = scheduler;
+        this.retry = new Retry(scheduler, RETRY_MILLIS_MIN, RETRY_MILLIS_MAX);
+        this.log = log;
     }
 
     /** The leader has written these; called in order. */
     void written(long offset, List<Buffer> entries, long bytes) {
         synchronized (this) {
             if (confirmed == end) {
-                progressNanos = clockNanos.getAsLong();
+                progressNanos = scheduler.nanoTime();
                 caughtUpNanos = progressNanos;
                 targetNanos = progressNanos;
                 targetEnd = offset + entries.size();
@@ -109,16 +114,25 @@ final class ReplicaSender {
         next = offset + entries.size();
         long to = next;
         inFlightBytes += bytes;
-        line.send(offset, entries).onComplete(result -> answered(now, to, bytes, result));
+        line.send(offset, entries).onComplete(result -> answered(now, offset, to, bytes, result));
     }
 
-    private void answered(int sentAt, long to, long bytes, AsyncResult<Reply> result) {
+    /**
+     * A reply confirms only the entries of its request, which the replica has compared with its
+     * own, and only if all earlier ones are confirmed. Whatever else it holds may come from another
+     * run of this node.
+     */
+    private void answered(int sentAt, long from, long to, long bytes, AsyncResult<Reply> result) {
         long has = result.result() instanceof Reply.Place place ? place.offset() : -1;
+        boolean isConfirmed;
+        boolean isOpen;
         synchronized (this) {
             inFlightBytes -= bytes;
-            if (has > confirmed) {
-                confirmed = has;
-                progressNanos = clockNanos.getAsLong();
+            isConfirmed = has >= to && from <= confirmed;
+            isOpen = !isClosed;
+            if (isConfirmed && to > confirmed) {
+                confirmed = to;
+                progressNanos = scheduler.nanoTime();
                 pauseMillis = RETRY_MILLIS_MIN;
                 if (confirmed >= targetEnd) {
                     caughtUpNanos = targetNanos;
@@ -126,12 +140,15 @@ final class ReplicaSender {
                     targetEnd = end;
                 }
             }
-            if (has < to && sentAt == attempt && !isClosed) {
-                sendAgainFrom(has < 0 ? confirmed : has);
+            if (!isConfirmed && sentAt == attempt && !isClosed) {
+                sendAgainFrom(has < 0 ? confirmed : Math.min(has, confirmed));
             }
         }
-        if (has >= 0) {
-            stored.accept(has);
+        if (isConfirmed) {
+            log.succeeded();
+            stored.accept(to);
+        } else if (isOpen && result.result() instanceof Reply.Err err) {
+            log.failed(err.message());
         }
         catchUp();
     }
@@ -141,13 +158,13 @@ final class ReplicaSender {
         next = offset;
         isBehind = true;
         pause(pauseMillis);
-        pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
+        pauseMillis = retry.after(pauseMillis);
     }
 
     private void pause(long millis) {
         if (!isPausing) {
             isPausing = true;
-            line.later(millis, this::goOn);
+            scheduler.schedule(millis, this::goOn);
         }
     }
 
@@ -174,7 +191,14 @@ final class ReplicaSender {
             isReading = true;
             from = next;
         }
-        line.read(from, READ_BYTES).whenComplete((entries, failure) -> read(from, entries));
+        line.read(from, READ_BYTES)
+                .whenComplete(
+                        (entries, failure) -> {
+                            if (failure != null) {
+                                log.failed(Refusals.of(failure).message());
+                            }
+                            read(from, entries);
+                        });
     }
 
     /**
@@ -197,14 +221,14 @@ final class ReplicaSender {
         catchUp();
     }
 
-    /** Since when the replica has confirmed nothing though there is something; 0 if it is on. */
+    /** Nanoseconds without progress, or 0 if the replica is caught up. */
     synchronized long silentNanos() {
-        return confirmed >= end ? 0 : Math.max(1, clockNanos.getAsLong() - progressNanos);
+        return confirmed >= end ? 0 : Math.max(1, scheduler.nanoTime() - progressNanos);
     }
 
     /** Whether the replica stores nothing, or is far behind. */
     synchronized boolean isLagging() {
-        return confirmed < end && clockNanos.getAsLong() - caughtUpNanos > LAG_NANOS_MAX;
+        return confirmed < end && scheduler.nanoTime() - caughtUpNanos > LAG_NANOS_MAX;
     }
 
     /** Sends nothing more. */

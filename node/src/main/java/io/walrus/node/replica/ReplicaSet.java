@@ -5,16 +5,22 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +28,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -39,7 +44,9 @@ final class ReplicaSet implements ReplicaFeed {
     private final ReplicaStore log;
     private final ReplicaLinks links;
     private final Map<Replica, ReplicaSender> senders = new LinkedHashMap<>();
-    private final LongSupplier clockNanos;
+    private final Scheduler clock;
+    private final Retry cursorRetry;
+    private final Map<Replica, FailureLog> cursorFailures = new HashMap<>();
 
     /** Since when each replica has left a cursor position unconfirmed. */
     private final Map<Replica, Long> cursorSentNanos = new ConcurrentHashMap<>();
@@ -55,14 +62,14 @@ final class ReplicaSet implements ReplicaFeed {
             SegmentMetadata known,
             DurableQuorum quorum,
             ReplicaStore log,
-            ReplicaLinks links,
-            LongSupplier clockNanos) {
+            ReplicaLinks links) {
         this.segment = segment;
         this.known = known;
         this.quorum = quorum;
         this.log = log;
         this.links = links;
-        this.clockNanos = clockNanos;
+        this.clock = links.scheduler();
+        this.cursorRetry = Retry.every(clock, CURSOR_RETRY_MILLIS);
         for (Replica replica : known.copies()) {
             if (replica.node() != self) {
                 senders.put(
@@ -70,9 +77,16 @@ final class ReplicaSet implements ReplicaFeed {
                         new ReplicaSender(
                                 new LineTo(replica.node()),
                                 count -> quorum.durable(replica.node(), count),
-                                clockNanos));
+                                clock,
+                                failuresOf(segment.toString(), replica)));
+                cursorFailures.put(
+                        replica, failuresOf("the shared cursor of " + segment.topic(), replica));
             }
         }
+    }
+
+    private static FailureLog failuresOf(String what, Replica replica) {
+        return new FailureLog(() -> "sending %s to node %d".formatted(what, replica.node()));
     }
 
     @Override
@@ -104,32 +118,33 @@ final class ReplicaSet implements ReplicaFeed {
     }
 
     private void sendCursor(Replica replica, CursorPosition place, AnswerCount answers) {
-        if (answers.isDone()) {
-            cursorSentNanos.remove(replica);
-            return;
-        }
-        if (isClosed) {
-            answers.fail(new IllegalStateException(segment + " is led here no more"));
-            return;
-        }
-        cursorSentNanos.putIfAbsent(replica, clockNanos.getAsLong());
-        links.replicate(
-                        replica.node(),
-                        new Command.StoreCursor(
-                                segment.topic().name(),
-                                segment.number(),
-                                known.epoch(),
-                                place.segment(),
-                                place.offset()))
-                .onComplete(
-                        result -> {
-                            if (result.result() instanceof Reply.Ok) {
-                                cursorSentNanos.remove(replica);
+        var request =
+                new Command.StoreCursor(
+                        segment.topic().name(),
+                        segment.number(),
+                        known.epoch(),
+                        place.segment(),
+                        place.offset());
+        FailureLog log = cursorFailures.get(replica);
+        cursorSentNanos.putIfAbsent(replica, clock.nanoTime());
+        cursorRetry
+                .run(
+                        () ->
+                                ReplicaLinks.unlessRefused(
+                                        replica.node(), links.replicate(replica.node(), request)),
+                        () -> answers.isDone() || isClosed,
+                        failure -> ReplicaLinks.refusalIn(failure).ifPresent(log::failed))
+                .whenComplete(
+                        (stored, abandoned) -> {
+                            cursorSentNanos.remove(replica);
+                            if (abandoned == null) {
+                                log.succeeded();
                                 answers.add();
-                            } else {
-                                links.later(
-                                        CURSOR_RETRY_MILLIS,
-                                        () -> sendCursor(replica, place, answers));
+                            } else if (!answers.isDone()) {
+                                answers.fail(
+                                        new RefusedException(
+                                                ErrorCode.NO_LEADER,
+                                                "this node no longer leads " + segment));
                             }
                         });
     }
@@ -151,8 +166,7 @@ final class ReplicaSet implements ReplicaFeed {
     private long silentNanos(Replica replica) {
         Long sent = cursorSentNanos.get(replica);
         return Math.max(
-                senders.get(replica).silentNanos(),
-                sent == null ? 0 : clockNanos.getAsLong() - sent);
+                senders.get(replica).silentNanos(), sent == null ? 0 : clock.nanoTime() - sent);
     }
 
     SegmentMetadata known() {
@@ -194,11 +208,6 @@ final class ReplicaSet implements ReplicaFeed {
         @Override
         public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
             return log.raw(segment, offset, bytesMax).thenApply(ReplicaSet::buffers);
-        }
-
-        @Override
-        public void later(long millis, Runnable work) {
-            links.later(millis, work);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.walrus.node.replica;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -19,6 +18,9 @@ import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stalls;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import java.util.Collection;
 import java.util.HashSet;
@@ -28,19 +30,18 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The replicas of this node and of the segments that it leads. Any thread; nothing blocks. */
 public final class Replication implements Replicas {
 
-    private static final System.Logger LOG = System.getLogger(Replication.class.getName());
-
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final Supplier<Set<Integer>> liveNodes;
-    private final LongSupplier clockNanos;
+    private final PeerLinks peers;
+    private final Stalls stalls;
     private final ReplicaLinks links;
     private final SegmentCopier copier;
     private final ReplicaRequests requests;
@@ -61,23 +62,34 @@ public final class Replication implements Replicas {
             SegmentStore store,
             PeerLinks peers,
             Supplier<Set<Integer>> liveNodes,
-            LongSupplier clockNanos) {
+            Scheduler scheduler,
+            Stalls stalls) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.liveNodes = liveNodes;
-        this.clockNanos = clockNanos;
-        this.links = new ReplicaLinks(self.nodeId(), metadata, peers);
+        this.peers = peers;
+        this.stalls = stalls;
+        this.links =
+                new ReplicaLinks(
+                        self.nodeId(),
+                        metadata,
+                        scheduler,
+                        (node, command) -> peers.replicate(node, command),
+                        (node, command) -> peers.askReplica(node, command));
         this.copier = new SegmentCopier(store, links);
-        this.requests = new ReplicaRequests(self, metadata, store, copier);
-        this.repair = new ReplicaRepair(self, metadata, store, copier, liveNodes, clockNanos);
-        this.damaged = new DamagedReplicas(self, metadata, store, copier, links);
-        this.decommission = new Decommission(self, metadata, links, liveNodes);
+        this.requests = new ReplicaRequests(self, metadata, store, copier, scheduler);
+        this.repair =
+                new ReplicaRepair(
+                        self, metadata, store, copier, liveNodes, scheduler::nanoTime, stalls);
+        this.damaged = new DamagedReplicas(self, metadata, store, copier, stalls);
+        this.decommission = new Decommission(self, metadata, links, liveNodes, stalls);
         links.answerHere(requests::answer);
     }
 
-    /** Periodically: copies segments that have too few replicas. */
+    /** Periodically: replaces damaged copies, and copies segments that have too few replicas. */
     void monitor() {
+        damaged.monitor();
         repair.monitor();
     }
 
@@ -102,9 +114,22 @@ public final class Replication implements Replicas {
         return set == null ? List.of() : set.lagging();
     }
 
-    /** This node cannot read a part of its copy of a segment. */
-    public void replaceDamaged(StoredSegment segment) {
+    /** The segments of which this node's copy is known to be damaged. */
+    List<StoredSegment> damaged() {
+        return store.replicas().damaged();
+    }
+
+    /** Replaces this node's copy of a sealed segment if it is damaged. */
+    void replaceDamaged(StoredSegment segment) {
         damaged.replace(segment);
+    }
+
+    /** Asks the leader of an open segment to roll it over. */
+    void askToRoll(StoredSegment segment, int leader) {
+        var roll =
+                new Command.Pinned(
+                        segment.topic().id(), 0, new Command.Roll(segment.topic().name()));
+        metadata.view().node(leader).ifPresent(node -> peers.ask(node, roll));
     }
 
     /** Answers what other nodes ask about the replicas here. */
@@ -119,13 +144,7 @@ public final class Replication implements Replicas {
                         segment,
                         one ->
                                 new ReplicaSet(
-                                        self.nodeId(),
-                                        one,
-                                        known,
-                                        quorum,
-                                        store.replicas(),
-                                        links,
-                                        clockNanos))
+                                        self.nodeId(), one, known, quorum, store.replicas(), links))
                 : ReplicaFeed.NONE;
     }
 
@@ -136,20 +155,12 @@ public final class Replication implements Replicas {
 
     @Override
     public CompletionStage<List<Replica>> seal(
-            StoredSegment segment, SegmentMetadata known, long count) {
-        ClusterMetadata view = metadata.view();
-        int needed = Math.min(known.ackQuorum(), view.nodes().size());
+            StoredSegment segment, SegmentMetadata known, long count, Stalls.Work work) {
         var live = new HashSet<Integer>(liveNodes.get());
         live.add(self.nodeId());
-        List<Replica> targets = SealTargets.of(view, known.replicas(), live, needed);
-        return SealQuorum.of(
-                links,
-                segment,
-                count,
-                self.nodeId(),
-                targets,
-                SealTargets.spares(view, targets, live),
-                needed);
+        SealQuorum.Targets targets =
+                SealTargets.withSpares(metadata.view(), known, known.replicas(), live);
+        return SealQuorum.of(links, segment, count, self.nodeId(), targets, work);
     }
 
     /** Sends nothing more to anybody; what waits for a replica fails. */
@@ -166,17 +177,18 @@ public final class Replication implements Replicas {
         }
     }
 
-    /** Done by the leader of the topic; where it has none, by the live node with the lowest id. */
+    /** Whether this node leads the topic or, if none does, is the live node with the lowest id. */
+    private boolean recovers(TopicMetadata topic) {
+        return topic.openSegment()
+                        .map(SegmentMetadata::leaderNode)
+                        .or(() -> liveNodes.get().stream().min(Integer::compare))
+                        .orElse(0)
+                == self.nodeId();
+    }
+
     @Override
     public void recover(TopicMetadata topic) {
-        boolean isOurs =
-                topic.openSegment()
-                        .map(last -> last.leaderNode() == self.nodeId())
-                        .orElseGet(
-                                () ->
-                                        liveNodes.get().stream().min(Integer::compare).orElse(0)
-                                                == self.nodeId());
-        if (!isOurs || isStopped) {
+        if (isStopped || !recovers(topic)) {
             return;
         }
         for (SegmentMetadata segment : topic.segments()) {
@@ -191,18 +203,27 @@ public final class Replication implements Replicas {
         if (segment.isLost(metadata.view()) || !recovering.add(stored)) {
             return;
         }
-        new RecoveryRun(metadata, links, liveNodes, topic, segment)
+        BooleanSupplier isNeeded =
+                () ->
+                        RecoveryRun.isNeeded(stored, metadata.view())
+                                && metadata.view()
+                                        .topic(topic.name())
+                                        .filter(this::recovers)
+                                        .isPresent();
+        Stalls.Work work = stored.track(stalls, Stalls.Kind.SEAL, isNeeded);
+        new RecoveryRun(metadata, links, liveNodes, topic, segment, work)
                 .begin()
                 .whenComplete(
                         (outcome, failure) -> {
                             recovering.remove(stored);
-                            if (failure != null || !outcome.isApplied()) {
+                            if (isNeeded.getAsBoolean()) {
                                 unrecovered.add(topic.name());
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "the count of {0} is not known yet, it is asked for again: {1}",
-                                        stored,
-                                        failure == null ? outcome : Refusals.of(failure).message());
+                                work.failed(
+                                        (failure == null
+                                                        ? Refusals.of(
+                                                                outcome, "it is proposed again")
+                                                        : Refusals.of(failure))
+                                                .message());
                             }
                         });
     }
@@ -230,7 +251,9 @@ public final class Replication implements Replicas {
         if (others != null) {
             return store.replicas()
                     .moveCursor(topic.segment(segment), place)
-                    .thenCombine(others.moveCursor(place), (here, there) -> null);
+                    .<Void, Void>thenCombine(others.moveCursor(place), (here, there) -> null)
+                    .exceptionallyCompose(
+                            failure -> CompletableFuture.failedStage(perhapsMoved(topic, failure)));
         }
         if (isReplicated(topic.segment(segment))) {
             return CompletableFuture.failedStage(
@@ -244,11 +267,16 @@ public final class Replication implements Replicas {
                 : store.moveCursor(topic, place);
     }
 
+    /** The replicas that did store the position may pass it on to the next leader. */
+    private static RefusedException perhapsMoved(StoredTopic topic, Throwable failure) {
+        return new RefusedException(
+                ErrorCode.UNKNOWN,
+                "the shared cursor of %s may have moved, but too few replicas confirmed it: %s"
+                        .formatted(topic, Refusals.of(failure).message()));
+    }
+
     private boolean isReplicated(StoredSegment segment) {
-        return metadata.view()
-                .segment(segment.id())
-                .filter(SegmentMetadata::isReplicated)
-                .isPresent();
+        return segment.knownIn(metadata.view()).map(SegmentMetadata::isReplicated).orElse(true);
     }
 
     private boolean usesTerms() {

@@ -1,14 +1,21 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.Replica;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Has replicas get all entries of a segment and seal it, and collects those that have. Any thread;
@@ -22,59 +29,118 @@ final class SealQuorum {
     /** A live target may never seal, for example with a full disk. */
     private static final long SPARES_AFTER_MILLIS = 2_000;
 
-    private static final long AGAIN_MILLIS = 20;
+    /**
+     * After a report of damage, the time that other replicas get before the count is found anew.
+     */
+    private static final long DAMAGED_MILLIS = 500;
+
+    private static final long RETRY_MILLIS_MIN = 20;
+    private static final long RETRY_MILLIS_MAX = 200;
     private static final long MILLIS_MAX = 20_000;
 
-    private final ReplicaLinks links;
-    private final Command.Copy request;
-    private final int needed;
-    private final List<Replica> sealed = new ArrayList<>();
-    private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
-    private int asked;
+    /**
+     * The nodes that are to seal a segment.
+     *
+     * @param first asked at once; the source is among them
+     * @param spares asked if too few of the first ones seal in time
+     * @param needed how many of them must
+     */
+    record Targets(List<Replica> first, List<Replica> spares, int needed) {}
 
-    private SealQuorum(ReplicaLinks links, Command.Copy request, int needed) {
+    private final ReplicaLinks links;
+    private final StoredSegment segment;
+    private final Command.Copy request;
+    private final Targets targets;
+    private final Stalls.Work work;
+    private final boolean wasSealed;
+    private final List<Replica> sealed = new ArrayList<>();
+    private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
+    private final AtomicBoolean hasAskedSpares = new AtomicBoolean();
+    private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
+
+    private SealQuorum(
+            ReplicaLinks links,
+            StoredSegment segment,
+            Command.Copy request,
+            Targets targets,
+            Stalls.Work work) {
         this.links = links;
+        this.segment = segment;
         this.request = request;
-        this.needed = needed;
+        this.targets = targets;
+        this.work = work;
+        this.wasSealed =
+                links.known(segment).filter(known -> known.count().isPresent()).isPresent();
     }
 
     /**
      * @param source a node that has the entries
-     * @param targets who is to seal the segment, the source included
-     * @param spares further nodes to ask if too few targets seal in time
-     * @param needed how many of them must
-     * @return those that have, once they are enough; fails if they never are
+     * @param work is told of failures and progress
+     * @return those that have sealed it, once they are enough; fails if they never are, and with
+     *     {@code DAMAGED} if damage is the reason
      */
     static CompletionStage<List<Replica>> of(
             ReplicaLinks links,
             StoredSegment segment,
             long count,
             int source,
-            Collection<Replica> targets,
-            Collection<Replica> spares,
-            int needed) {
+            Targets targets,
+            Stalls.Work work) {
         var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
-        var quorum = new SealQuorum(links, request, needed);
-        quorum.asked = targets.size();
-        targets.forEach(quorum::ask);
-        links.later(SPARES_AFTER_MILLIS, () -> spares.forEach(quorum::ask));
-        links.later(MILLIS_MAX, quorum::giveUp);
+        var quorum = new SealQuorum(links, segment, request, targets, work);
+        targets.first().forEach(quorum::ask);
+        links.scheduler().schedule(SPARES_AFTER_MILLIS, quorum::askSpares);
+        links.scheduler().schedule(MILLIS_MAX, () -> quorum.fail(ErrorCode.UNKNOWN));
         return quorum.done;
     }
 
-    private void ask(Replica target) {
-        if (done.isDone()) {
-            return;
+    private void askSpares() {
+        if (hasAskedSpares.compareAndSet(false, true)) {
+            targets.spares().forEach(this::ask);
         }
-        links.ask(target.node(), request)
-                .onComplete(
-                        answer -> {
-                            if (answer.result() instanceof Reply.Ok) {
+    }
+
+    private void ask(Replica target) {
+        new Retry(links.scheduler(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX)
+                .run(
+                        () -> links.ask(target.node(), segment, request),
+                        this::isOver,
+                        failure -> refused(target, failure))
+                .whenComplete(
+                        (reply, abandoned) -> {
+                            if (abandoned == null) {
                                 add(target);
                             } else {
-                                links.later(AGAIN_MILLIS, () -> ask(target));
+                                fail(ErrorCode.UNKNOWN);
                             }
                         });
+    }
+
+    /** Also if the topic was deleted, or another node has sealed the segment. */
+    private boolean isOver() {
+        return done.isDone()
+                || links.known(segment)
+                        .filter(known -> wasSealed || known.count().isEmpty())
+                        .isEmpty();
+    }
+
+    private void refused(Replica target, Throwable failure) {
+        Reply.Err err = Refusals.of(failure);
+        boolean isNews = !err.message().equals(lastAnswers.put(target, err.message()));
+        if (ReplicaRequests.isStillCopying(err)) {
+            if (isNews) {
+                work.progressed();
+            }
+            return;
+        }
+        // This node may not know yet that the topic was deleted.
+        if (err.code() != ErrorCode.NO_TOPIC) {
+            ReplicaLinks.refusalIn(failure).ifPresent(work::failed);
+        }
+        if (err.code() == ErrorCode.DAMAGED) {
+            askSpares();
+            links.scheduler().schedule(DAMAGED_MILLIS, () -> fail(ErrorCode.DAMAGED));
+        }
     }
 
     private void add(Replica target) {
@@ -83,30 +149,40 @@ final class SealQuorum {
             sealed.add(target);
             count = sealed.size();
         }
-        if (count == asked) {
+        if (count >= Math.max(targets.needed(), targets.first().size())) {
             finish();
-        } else if (count == needed) {
-            links.later(GRACE_MILLIS, this::finish);
+        } else if (count == targets.needed()) {
+            links.scheduler().schedule(GRACE_MILLIS, this::finish);
         }
     }
 
     private void finish() {
-        List<Replica> all;
-        synchronized (this) {
-            all = List.copyOf(sealed);
-        }
-        done.complete(all);
+        done.complete(sealed());
     }
 
-    private void giveUp() {
+    private synchronized List<Replica> sealed() {
+        return List.copyOf(sealed);
+    }
+
+    private void fail(ErrorCode code) {
+        if (done.isDone()) {
+            return;
+        }
+        List<Replica> have = sealed();
+        if (have.size() >= targets.needed()) {
+            finish();
+            return;
+        }
+        have.forEach(lastAnswers::remove);
         done.completeExceptionally(
-                new IllegalStateException(
-                        "expected %d replicas with all %d entries of segment %d of %s, found %s"
+                new RefusedException(
+                        code,
+                        "expected %d replicas with all %d entries of %s, found %d; %s"
                                 .formatted(
-                                        needed,
+                                        targets.needed(),
                                         request.count(),
-                                        request.segment(),
-                                        request.topic(),
-                                        sealed)));
+                                        segment,
+                                        have.size(),
+                                        String.join("; ", lastAnswers.values()))));
     }
 }

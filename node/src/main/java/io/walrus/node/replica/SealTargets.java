@@ -2,6 +2,7 @@ package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentMetadata;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,6 +27,17 @@ final class SealTargets {
             }
         }
         return withStores(view, targets);
+    }
+
+    /** The targets as {@link #of} chooses them, with all other live members as spares. */
+    static SealQuorum.Targets withSpares(
+            ClusterMetadata view,
+            SegmentMetadata segment,
+            Collection<Integer> nodes,
+            Set<Integer> live) {
+        int needed = Math.min(segment.ackQuorum(), view.nodes().size());
+        List<Replica> first = of(view, nodes, live, needed);
+        return new SealQuorum.Targets(first, spares(view, first, live), needed);
     }
 
     /** The live members that are not among the targets. */

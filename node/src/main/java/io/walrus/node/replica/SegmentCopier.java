@@ -1,11 +1,15 @@
 package io.walrus.node.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.SegmentState;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Copies segments that take no more entries from other nodes to this one, and seals them. Any
- * thread; nothing blocks.
+ * Copies segments that take no more entries from other nodes to this one, and seals them. A segment
+ * has one writer, so any replica that can read an entry has the right bytes, and a copy may take
+ * them from several. Any thread; nothing blocks.
  */
 final class SegmentCopier {
 
@@ -27,6 +34,16 @@ final class SegmentCopier {
 
     /** Longer than a node that has a copy made tries to have the cluster agree to it. */
     private static final long AGREED_MILLIS_MAX = 60_000;
+
+    /**
+     * How fast to copy.
+     *
+     * @param pauseMillis the pause after each mebibyte
+     * @param progressed called after each mebibyte
+     */
+    record Pace(long pauseMillis, Runnable progressed) {
+        static final Pace FULL = new Pace(0, () -> {});
+    }
 
     /** One copy, which several may wait for, and how many entries are here. */
     private record Copying(long count, AtomicLong here, CompletableFuture<Void> done) {}
@@ -50,15 +67,14 @@ final class SegmentCopier {
      * the same time may have counted on it.
      *
      * @param from a node that has them
-     * @param pauseMillis how long to wait after each mebibyte
-     * @param mayReplace whether a sealed copy that has too few entries is removed first, which
-     *     needs that nobody counts on it; it is refused otherwise
+     * @param mayReplace whether the cluster does not count on what is here, so that it can be
+     *     deleted if it is damaged, or sealed with too few entries
      */
     CompletionStage<Void> copy(
-            StoredSegment segment, long count, int from, long pauseMillis, boolean mayReplace) {
+            StoredSegment segment, long count, int from, Pace pace, boolean mayReplace) {
         if (removed.contains(segment)) {
             return CompletableFuture.failedStage(
-                    new IllegalStateException("the damaged copy of " + segment + " is removed"));
+                    notNow("the damaged copy of " + segment + " is being removed"));
         }
         var mine = new Copying(count, new AtomicLong(), new CompletableFuture<>());
         Copying first = running.putIfAbsent(segment, mine);
@@ -66,12 +82,15 @@ final class SegmentCopier {
             return first.count() == count
                     ? first.done()
                     : CompletableFuture.failedStage(
-                            new IllegalStateException(
-                                    segment + " is being copied up to " + first.count()));
+                            notNow(segment + " is being copied up to " + first.count()));
         }
         store.fence(segment)
-                .thenCompose(has -> fitting(segment, has, count, mayReplace))
-                .thenCompose(has -> copyFrom(segment, has, count, from, pauseMillis))
+                .thenCompose(
+                        has ->
+                                mayReplace
+                                        ? keepIfWhole(segment, has, count, pace)
+                                        : keep(segment, has, count, from))
+                .thenCompose(has -> copyFrom(segment, has, count, sources(segment, from), pace))
                 .thenCompose(has -> store.replicas().seal(segment, count))
                 .whenComplete(
                         (done, failure) -> {
@@ -98,7 +117,7 @@ final class SegmentCopier {
     void want(StoredSegment segment) {
         var request = new Object();
         wanted.put(segment, request);
-        links.later(AGREED_MILLIS_MAX, () -> wanted.remove(segment, request));
+        links.scheduler().schedule(AGREED_MILLIS_MAX, () -> wanted.remove(segment, request));
     }
 
     /** Whether the cluster may agree at any moment to count on this node's copy. */
@@ -118,22 +137,71 @@ final class SegmentCopier {
                 .toList();
     }
 
-    /** How many of the entries here can stay. */
-    private CompletionStage<Long> fitting(
-            StoredSegment segment, long has, long count, boolean mayReplace) {
-        if (has >= count || !store.replicas().isSealed(segment)) {
-            return CompletableFuture.completedStage(has);
+    /** How many entries of a running copy are here; 0 if none is running. */
+    long copied(StoredSegment segment) {
+        Copying copy = running.get(segment);
+        return copy == null ? 0 : copy.here().get();
+    }
+
+    /**
+     * Reads what an earlier attempt or an older run has left, and deletes it unless it can be used.
+     */
+    private CompletionStage<Long> keepIfWhole(
+            StoredSegment segment, long has, long count, Pace pace) {
+        return checkHere(segment, Math.min(has, count), pace)
+                .handle(
+                        (read, failure) -> {
+                            boolean isStuck = has < count && store.replicas().isSealed(segment);
+                            if (isStuck || store.replicas().isDamaged(segment)) {
+                                return store.replicas().drop(segment).thenApply(dropped -> 0L);
+                            }
+                            return failure == null
+                                    ? CompletableFuture.completedStage(has)
+                                    : CompletableFuture.<Long>failedStage(failure);
+                        })
+                .thenCompose(kept -> kept);
+    }
+
+    /** How many of the entries here stay, if a recovery may count on them. */
+    private CompletionStage<Long> keep(StoredSegment segment, long has, long count, int from) {
+        if (!store.replicas().damagedOffsets(segment).isEmpty()) {
+            return clearDamaged(segment, count, from).thenApply(cleared -> 0L);
         }
-        return mayReplace
-                ? store.replicas().drop(segment).thenApply(dropped -> 0L)
+        return has >= count || !store.replicas().isSealed(segment)
+                ? CompletableFuture.completedStage(has)
                 : CompletableFuture.failedStage(
-                        new IllegalStateException(
+                        notNow(
                                 "expected %d entries in %s, which is sealed with %d"
                                         .formatted(count, segment, has)));
     }
 
+    /**
+     * Deletes a damaged copy once one other node has read all entries. That is left to the recovery
+     * if the segment is open, because its leader takes the count from its own log.
+     */
+    private CompletionStage<Void> clearDamaged(StoredSegment segment, long count, int from) {
+        var damaged =
+                new RefusedException(ErrorCode.DAMAGED, "its copy of " + segment + " is damaged");
+        if (links.known(segment).filter(known -> known.state() != SegmentState.OPEN).isEmpty()) {
+            return CompletableFuture.failedStage(damaged);
+        }
+        return findWhole(segment, count, sources(segment, from), () -> {})
+                .exceptionallyCompose(failure -> CompletableFuture.failedStage(damaged))
+                .thenCompose(whole -> store.replicas().clear(segment));
+    }
+
+    /** That node, and then the segment's other replicas. */
+    private List<Integer> sources(StoredSegment segment, int from) {
+        return Stream.concat(
+                        Stream.of(from),
+                        links.known(segment).stream().flatMap(known -> known.replicas().stream()))
+                .filter(node -> node != links.self())
+                .distinct()
+                .toList();
+    }
+
     private CompletionStage<Long> copyFrom(
-            StoredSegment segment, long has, long count, int from, long pauseMillis) {
+            StoredSegment segment, long has, long count, List<Integer> sources, Pace pace) {
         Copying mine = running.get(segment);
         if (mine != null) {
             mine.here().set(has);
@@ -141,52 +209,107 @@ final class SegmentCopier {
         if (has >= count) {
             return CompletableFuture.completedStage(has);
         }
-        return entries(segment, has, count, from)
-                .thenCompose(entries -> append(segment, has, count, entries))
-                .thenCompose(next -> paused(next, pauseMillis))
-                .thenCompose(next -> copyFrom(segment, next, count, from, pauseMillis));
+        return firstOf(sources, node -> entries(segment, has, node))
+                .thenCompose(
+                        found ->
+                                append(segment, has, count, found.result())
+                                        .thenCompose(next -> paused(next, pace))
+                                        .thenCompose(
+                                                next ->
+                                                        copyFrom(
+                                                                segment,
+                                                                next,
+                                                                count,
+                                                                found.firstAmong(sources),
+                                                                pace)));
     }
 
-    /** Completes when that node has read all entries of a segment, which are not kept here. */
-    CompletionStage<Void> check(StoredSegment segment, long count, int from) {
-        return checkFrom(segment, 0, count, from);
+    /** Completes with the first of those nodes that has read all entries of a segment. */
+    CompletionStage<Integer> findWhole(
+            StoredSegment segment, long count, List<Integer> nodes, Runnable progressed) {
+        var pace = new Pace(CHECK_PAUSE_MILLIS, progressed);
+        return firstOf(nodes, node -> check(segment, 0, count, node, pace)).thenApply(Found::node);
     }
 
-    private CompletionStage<Void> checkFrom(
-            StoredSegment segment, long offset, long count, int from) {
-        return offset >= count
-                ? CompletableFuture.completedStage(null)
-                : entries(segment, offset, count, from)
-                        .thenCompose(entries -> paused(offset + entries.size(), CHECK_PAUSE_MILLIS))
-                        .thenCompose(next -> checkFrom(segment, next, count, from));
+    /** Completes when this node has read that many entries of its own copy. */
+    CompletionStage<Void> checkHere(StoredSegment segment, long count, Pace pace) {
+        return check(segment, 0, count, links.self(), pace);
     }
 
-    private CompletionStage<List<Buffer>> entries(
-            StoredSegment segment, long offset, long count, int from) {
+    private CompletionStage<Void> check(
+            StoredSegment segment, long offset, long count, int node, Pace pace) {
+        if (offset >= count) {
+            return CompletableFuture.completedStage(null);
+        }
+        CompletionStage<? extends List<?>> read =
+                node == links.self()
+                        ? store.replicas().raw(segment, offset, READ_BYTES)
+                        : entries(segment, offset, node);
+        return read.thenCompose(
+                        entries ->
+                                entries.isEmpty()
+                                        ? CompletableFuture.failedStage(
+                                                lacks(segment, offset, node))
+                                        : paused(offset + entries.size(), pace))
+                .thenCompose(next -> check(segment, next, count, node, pace));
+    }
+
+    private record Found<T>(int node, T result) {
+        /** The nodes before it have failed, and may take a time-out to fail again. */
+        List<Integer> firstAmong(List<Integer> nodes) {
+            return Stream.concat(Stream.of(node), nodes.stream()).distinct().toList();
+        }
+    }
+
+    /**
+     * Tries the nodes in turn. If all fail, a report of damage takes precedence over other causes.
+     */
+    private static <T> CompletionStage<Found<T>> firstOf(
+            List<Integer> nodes, IntFunction<CompletionStage<T>> ask) {
+        if (nodes.isEmpty()) {
+            return CompletableFuture.failedStage(notNow("no other node has the segment"));
+        }
+        int node = nodes.get(0);
+        return ask.apply(node)
+                .thenApply(result -> new Found<>(node, result))
+                .exceptionallyCompose(
+                        first ->
+                                firstOf(nodes.subList(1, nodes.size()), ask)
+                                        .exceptionallyCompose(
+                                                later ->
+                                                        CompletableFuture.failedStage(
+                                                                Refusals.of(later).code()
+                                                                                == ErrorCode.DAMAGED
+                                                                        ? later
+                                                                        : first)));
+    }
+
+    private CompletionStage<List<Buffer>> entries(StoredSegment segment, long offset, int from) {
         return links.ask(
                         from,
+                        segment,
                         new Command.Raw(
                                 segment.topic().name(), segment.number(), offset, READ_BYTES))
-                .toCompletionStage()
                 .thenApply(
                         reply -> {
                             if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
                                 return batch.entries();
                             }
-                            throw new IllegalStateException(
-                                    "expected entries %d to %d of %s from node %d, found %s"
-                                            .formatted(offset, count, segment, from, reply));
+                            throw lacks(segment, offset, from);
                         });
     }
 
-    private CompletionStage<Long> paused(long next, long millis) {
-        var over = new CompletableFuture<Long>();
-        if (millis == 0) {
-            over.complete(next);
-        } else {
-            links.later(millis, () -> over.complete(next));
-        }
-        return over;
+    private static RefusedException lacks(StoredSegment segment, long offset, int node) {
+        return notNow("node %d does not have entry %d of %s".formatted(node, offset, segment));
+    }
+
+    private static RefusedException notNow(String why) {
+        return new RefusedException(ErrorCode.NO_LEADER, why);
+    }
+
+    private CompletionStage<Long> paused(long next, Pace pace) {
+        pace.progressed().run();
+        return links.scheduler().delay(pace.pauseMillis()).thenApply(over -> next);
     }
 
     private CompletionStage<Long> append(
@@ -196,7 +319,9 @@ final class SegmentCopier {
         long offset = has;
         int most = (int) Math.min(entries.size(), count - has);
         for (TimedEntry.Run run : TimedEntry.byTime(entries.subList(0, most))) {
-            last = here.copy(segment, offset, run.entries(), run.appendedAt());
+            CompletionStage<Long> stored =
+                    here.copy(segment, offset, run.entries(), run.appendedAt());
+            last = last.thenCompose(before -> stored);
             offset += run.entries().size();
         }
         return last;

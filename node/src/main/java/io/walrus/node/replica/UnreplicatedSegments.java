@@ -60,7 +60,7 @@ public final class UnreplicatedSegments {
                 due.remove(topic);
             } else if (store.isWritable(segment.get()) && due.remove(topic)) {
                 rolling.incrementAndGet();
-                rollover.start(segment.get().id())
+                rollover.start(segment.get())
                         .whenComplete((done, failure) -> rolling.decrementAndGet());
             }
         }

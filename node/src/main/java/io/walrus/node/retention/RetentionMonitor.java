@@ -6,18 +6,19 @@ import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
-import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentSize;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.SerialTask;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
@@ -34,7 +35,10 @@ public final class RetentionMonitor {
     private final Readers readers;
     private final Rollover rollover;
     private final LongSupplier clockMillis;
-    private final AtomicBoolean isRunning = new AtomicBoolean();
+    private final SerialTask rounds = new SerialTask(this::applyNext);
+
+    /** The topics that the current pass has not reached yet; used by one round at a time. */
+    private Iterator<TopicMetadata> due = Collections.emptyIterator();
 
     /**
      * @param clockMillis milliseconds since 1970
@@ -72,13 +76,9 @@ public final class RetentionMonitor {
         return RetentionPlan.of(topic, rule, known, positions.values(), clockMillis.getAsLong());
     }
 
-    /** Periodically; does nothing while the round before goes on. */
+    /** Periodically; joins a pass over the topics that is in progress. */
     public void monitor() {
-        if (isRunning.compareAndSet(false, true)) {
-            Iterator<TopicMetadata> due =
-                    metadata.view().topics().values().stream().filter(this::isDue).iterator();
-            applyNext(due);
-        }
+        rounds.request();
     }
 
     /** The state of a group is kept by its coordinator. */
@@ -88,16 +88,18 @@ public final class RetentionMonitor {
                 && topic.openSegment().filter(self::opened).isPresent();
     }
 
-    /** In a loop as long as rounds end at once, since there may be many topics. */
-    private void applyNext(Iterator<TopicMetadata> due) {
-        while (due.hasNext()) {
-            CompletableFuture<Void> round = apply(due.next()).toCompletableFuture();
-            if (!round.isDone()) {
-                round.whenComplete((done, failure) -> applyNext(due));
-                return;
-            }
+    private CompletionStage<Void> applyNext() {
+        if (!due.hasNext()) {
+            due = metadata.view().topics().values().stream().filter(this::isDue).iterator();
         }
-        isRunning.set(false);
+        if (!due.hasNext()) {
+            return CompletableFuture.completedStage(null);
+        }
+        TopicMetadata topic = due.next();
+        if (due.hasNext()) {
+            rounds.request();
+        }
+        return apply(topic);
     }
 
     private CompletionStage<Void> apply(TopicMetadata topic) {
@@ -112,7 +114,7 @@ public final class RetentionMonitor {
             TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
         if (plan.closesOpen()) {
             SegmentMetadata open = topic.lastSegment();
-            rollover.start(new SegmentId(topic.name(), open.number()));
+            rollover.start(StoredSegment.of(topic, open.number()));
         }
         return plan.removesAny()
                 ? metadata.propose(

@@ -77,7 +77,8 @@ public final class TopicSizes {
     }
 
     private CompletionStage<Map<Integer, SegmentSize>> ask(NodeMetadata node, TopicMetadata topic) {
-        return peers.askBriefly(node, new Command.Sizes(topic.name()))
+        return peers.askBriefly(
+                        node, new Command.Pinned(topic.id(), 0, new Command.Sizes(topic.name())))
                 .map(reply -> reply instanceof Reply.Json json ? parse(json) : noSizes())
                 .otherwise(noAnswer -> noSizes())
                 .toCompletionStage();

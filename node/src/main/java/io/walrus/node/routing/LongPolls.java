@@ -16,9 +16,11 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,8 +28,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -36,12 +40,19 @@ import java.util.function.LongSupplier;
  * <p>A position on this node is checked when entries of its topic are acknowledged, when the
  * metadata changes, and at each tick. A position on another node is checked when {@link
  * LeaderWatches} reports an entry and at each tick, with a WAIT of no duration, so that it blocks
- * no other replies there. Any thread; nothing blocks.
+ * no other replies there.
+ *
+ * <p>Only the holder of the lease knows that there is no entry. If it cannot be asked at the
+ * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
+ * Any thread; nothing blocks.
  */
 final class LongPolls {
 
     /** A WAIT whose connection is closed stays until its next check. */
     private static final int POLLS_MAX = 20_000;
+
+    /** How long a WAIT outlasts its time-out if that falls into a rollover or a failover. */
+    private static final long LEADER_NANOS = 3_000_000_000L;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -53,6 +64,7 @@ final class LongPolls {
     private final Map<String, Set<LongPoll>> pollsByTopic = new ConcurrentHashMap<>();
     private volatile boolean closed;
     private final AtomicInteger count = new AtomicInteger();
+    private final AtomicLong numbers = new AtomicLong();
 
     LongPolls(
             LeaseHolder self,
@@ -72,7 +84,7 @@ final class LongPolls {
     }
 
     /** Replies OK once there is an entry, EMPTY at the time-out. */
-    void add(Command.Wait wait, RoutedRequest request) {
+    void add(TopicMetadata topic, Command.Wait wait, RoutedRequest request) {
         if (count.incrementAndGet() > POLLS_MAX) {
             count.decrementAndGet();
             request.answer()
@@ -82,11 +94,15 @@ final class LongPolls {
                                     POLLS_MAX + " requests wait on this node already"));
             return;
         }
-        var poll = new LongPoll(wait, request, clockNanos.getAsLong());
+        var poll = new LongPoll(topic.id(), wait, request, clockNanos.getAsLong());
         pollsByTopic.compute(
                 wait.topic(),
-                (topic, polls) -> {
-                    Set<LongPoll> all = polls == null ? ConcurrentHashMap.newKeySet() : polls;
+                (name, polls) -> {
+                    Set<LongPoll> all =
+                            polls == null
+                                    ? new ConcurrentSkipListSet<>(
+                                            Comparator.comparingLong(one -> one.number))
+                                    : polls;
                     all.add(poll);
                     return all;
                 });
@@ -122,12 +138,15 @@ final class LongPolls {
                 });
     }
 
-    /** The reply; empty if there is no entry yet. */
-    private CompletionStage<Optional<Reply>> answerTo(Command.Wait wait, boolean isForwarded) {
+    /**
+     * OK if there is an entry, EMPTY if there is none yet, {@code NO_LEADER} if that is not known.
+     */
+    private CompletionStage<Reply> answerTo(long topicId, Command.Wait wait, boolean isForwarded) {
         if (closed) {
             return done(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"));
         }
-        Optional<TopicMetadata> known = metadata.view().topic(wait.topic());
+        Optional<TopicMetadata> known =
+                metadata.view().topic(wait.topic()).filter(topic -> topic.id() == topicId);
         if (known.isEmpty()) {
             return done(Reply.Err.unknownTopic(wait.topic()));
         }
@@ -137,13 +156,13 @@ final class LongPolls {
                 : atPlace(topic, wait, isForwarded);
     }
 
-    private CompletionStage<Optional<Reply>> atSharedCursor(
+    private CompletionStage<Reply> atSharedCursor(
             TopicMetadata topic, Command.Wait wait, boolean isForwarded) {
         int leader = topic.lastSegment().leaderNode();
         if (leader != self.nodeId()) {
-            return elsewhere(leader, wait, isForwarded);
+            return elsewhere(topic, leader, wait, isForwarded);
         }
-        var found = new CompletableFuture<Optional<Reply>>();
+        var found = new CompletableFuture<Reply>();
         cursors.of(StoredTopic.of(topic)).read(SharedCursor.Read.peek(new Look(found)));
         return found;
     }
@@ -152,13 +171,15 @@ final class LongPolls {
      * Checks whether GET would return an entry now. It does not wait, since the next tick checks
      * again.
      */
-    private record Look(CompletableFuture<Optional<Reply>> found) implements SharedCursor.Reader {
+    private record Look(CompletableFuture<Reply> found) implements SharedCursor.Reader {
+
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
-            found.complete(
-                    failure != null || entries.isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(Reply.ok()));
+            if (failure != null) {
+                found.complete(Refusals.of(failure));
+            } else {
+                found.complete(entries.isEmpty() ? Reply.empty() : Reply.ok());
+            }
         }
 
         @Override
@@ -167,96 +188,133 @@ final class LongPolls {
         }
     }
 
-    private CompletionStage<Optional<Reply>> atPlace(
+    private CompletionStage<Reply> atPlace(
             TopicMetadata topic, Command.Wait wait, boolean isForwarded) {
         if (topic.isRemoved(wait.segment())) {
             return done(Reply.ok());
         }
         Optional<SegmentMetadata> known = topic.segment(wait.segment());
         if (known.isEmpty()) {
-            return nothingYet();
+            // A later segment has no entries for as long as the last one is open.
+            return atEndOf(
+                            topic,
+                            topic.lastSegment(),
+                            new Command.Wait(
+                                    topic.name(), topic.lastSegment().number(), Long.MAX_VALUE, 0),
+                            isForwarded)
+                    .thenApply(
+                            reply ->
+                                    reply instanceof Reply.Ok
+                                            ? unknown(
+                                                    "this node has not seen the topic's latest segment")
+                                            : reply);
         }
         SegmentMetadata segment = known.get();
         if (segment.isLost(metadata.view())) {
             return done(SegmentReader.lost(new SegmentId(topic.name(), wait.segment()), segment));
         }
-        if (segment.state() == SegmentState.SEALED) {
+        return segment.state() == SegmentState.SEALED
+                ? done(Reply.ok())
+                : atEndOf(topic, segment, wait, isForwarded);
+    }
+
+    private CompletionStage<Reply> atEndOf(
+            TopicMetadata topic, SegmentMetadata segment, Command.Wait wait, boolean isForwarded) {
+        if (segment.leaderNode() != self.nodeId()) {
+            return elsewhere(topic, segment.leaderNode(), wait, isForwarded);
+        }
+        StoredSegment held = StoredSegment.of(topic, segment.number());
+        if (wait.offset() < store.readableCount(held)) {
             return done(Reply.ok());
         }
-        if (segment.leaderNode() != self.nodeId()) {
-            return elsewhere(segment.leaderNode(), wait, isForwarded);
-        }
-        long readable = store.readableCount(StoredSegment.of(topic, wait.segment()));
-        return wait.offset() < readable ? done(Reply.ok()) : nothingYet();
+        return done(
+                store.isTopicEnd(held, segment.epoch())
+                        ? Reply.empty()
+                        : unknown(
+                                "node %d does not hold the lease of %s"
+                                        .formatted(self.nodeId(), held)));
     }
 
     /** If the other node cannot tell, the next tick asks again. */
-    private CompletionStage<Optional<Reply>> elsewhere(
-            int nodeId, Command.Wait wait, boolean isForwarded) {
+    private CompletionStage<Reply> elsewhere(
+            TopicMetadata topic, int nodeId, Command.Wait wait, boolean isForwarded) {
         Optional<NodeMetadata> node = metadata.view().node(nodeId);
         if (isForwarded || node.isEmpty()) {
-            return nothingYet();
+            return done(unknown("node " + nodeId + " leads the topic"));
         }
-        return peers.ask(
-                        node.get(),
-                        new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0))
-                .andThen(
-                        asked -> {
-                            if (asked.result() instanceof Reply.Empty && wait.timeoutMillis() > 0) {
+        var once = new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0);
+        return peers.askBriefly(node.get(), new Command.Pinned(topic.id(), 0, once))
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Empty && wait.timeoutMillis() > 0) {
                                 watches.watch(nodeId, wait.topic(), wait.segment(), wait.offset());
                             }
+                            return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
+                                    ? unknown(err.message())
+                                    : reply;
                         })
-                .map(reply -> Optional.of(reply).filter(Reply.Ok.class::isInstance))
                 .toCompletionStage();
     }
 
-    private static CompletionStage<Optional<Reply>> done(Reply reply) {
-        return CompletableFuture.completedFuture(Optional.of(reply));
+    private static CompletionStage<Reply> done(Reply reply) {
+        return CompletableFuture.completedFuture(reply);
     }
 
-    private static CompletionStage<Optional<Reply>> nothingYet() {
-        return CompletableFuture.completedFuture(Optional.empty());
+    private static Reply unknown(String why) {
+        return new Reply.Err(
+                ErrorCode.NO_LEADER, "it is not known whether there is a new entry: " + why);
     }
 
-    /**
-     * One WAIT. One thread at a time checks it, and again if another check was requested meanwhile.
-     */
+    /** One WAIT. */
     private final class LongPoll {
+        private final long number = numbers.getAndIncrement();
+        private final long topicId;
         private final Command.Wait wait;
         private final RoutedRequest request;
         private final long deadlineNanos;
-        private final AtomicInteger asked = new AtomicInteger();
+
+        /** When it stops waiting for a node that can answer. */
+        private final long leaderDeadlineNanos;
+
+        private final SerialTask looks = new SerialTask(this::lookNow);
         private final AtomicBoolean answered = new AtomicBoolean();
 
-        LongPoll(Command.Wait wait, RoutedRequest request, long nowNanos) {
+        LongPoll(long topicId, Command.Wait wait, RoutedRequest request, long nowNanos) {
+            this.topicId = topicId;
             this.wait = wait;
             this.request = request;
-            this.deadlineNanos = nowNanos + wait.timeoutMillis() * 1_000_000L;
+            long waitNanos = wait.timeoutMillis() * 1_000_000L;
+            this.deadlineNanos = nowNanos + waitNanos;
+            this.leaderDeadlineNanos =
+                    request.isForwarded()
+                            ? deadlineNanos
+                            : Math.max(request.deadlineNanos() - nowNanos, waitNanos + LEADER_NANOS)
+                                    + nowNanos;
         }
 
         void look() {
             if (request.isAbandoned()) {
                 answer(Reply.empty());
-            } else if (!answered.get() && asked.getAndIncrement() == 0) {
-                lookNow();
+            } else {
+                looks.request();
             }
         }
 
-        private void lookNow() {
-            int seen = asked.get();
-            answerTo(wait, request.isForwarded())
-                    .whenComplete(
-                            (found, failure) -> {
-                                if (failure != null) {
-                                    answer(Refusals.of(failure));
-                                } else if (found.isPresent()) {
-                                    answer(found.get());
-                                } else if (deadlineNanos - clockNanos.getAsLong() <= 0) {
-                                    answer(Reply.empty());
-                                } else if (!asked.compareAndSet(seen, 0)) {
-                                    lookNow();
-                                }
-                            });
+        private CompletionStage<?> lookNow() {
+            return answered.get()
+                    ? CompletableFuture.completedStage(null)
+                    : answerTo(topicId, wait, request.isForwarded())
+                            .exceptionally(Refusals::of)
+                            .thenAccept(this::found);
+        }
+
+        private void found(Reply reply) {
+            boolean isUnknown = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_LEADER;
+            long nanosLeft =
+                    (isUnknown ? leaderDeadlineNanos : deadlineNanos) - clockNanos.getAsLong();
+            if (nanosLeft <= 0 || !(isUnknown || reply instanceof Reply.Empty)) {
+                answer(reply);
+            }
         }
 
         private void answer(Reply reply) {

@@ -3,7 +3,6 @@ package io.walrus.node.routing;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.SegmentReader;
@@ -66,12 +65,12 @@ final class ReadHandlers {
                     request,
                     topic,
                     read.segment(),
-                    new Reply.Batch(read.segment(), read.offset(), List.of()),
-                    segment -> readHere(segment, read));
+                    new Reply.Batch(read.segment() + 1, 0, List.of()),
+                    segment -> readHere(topic, segment, read));
         } else if (topic.segment(read.segment()).isEmpty()
                 && !topic.isRemoved(read.segment())
                 && !isNext(topic, read)) {
-            request.answer().accept(RequestForwarder.noSegment(topic, read.segment()));
+            forwarder.answerUnknownSegment(request, StoredSegment.of(topic, read.segment()));
         } else {
             readOn(topic, read, request);
         }
@@ -82,12 +81,21 @@ final class ReadHandlers {
         return read.segment() == topic.lastSegment().number() + 1 && read.offset() == 0;
     }
 
-    private CompletionStage<Reply> readHere(StoredSegment segment, Command.Read read) {
+    /**
+     * At the end of a sealed segment the reply names the next one, which the sender may not know
+     * yet.
+     */
+    private CompletionStage<Reply> readHere(
+            TopicMetadata topic, StoredSegment segment, Command.Read read) {
         return store.read(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
                 .thenApply(
                         entries ->
-                                new Reply.Batch(
-                                        read.segment(), read.offset() + entries.size(), entries));
+                                entries.isEmpty() && !isUnsealed(topic, read.segment())
+                                        ? new Reply.Batch(read.segment() + 1, 0, entries)
+                                        : new Reply.Batch(
+                                                read.segment(),
+                                                read.offset() + entries.size(),
+                                                entries));
     }
 
     void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
@@ -119,8 +127,21 @@ final class ReadHandlers {
     }
 
     void find(TopicMetadata topic, Command.Find find, RoutedRequest request) {
-        if (isUnsealed(topic, find.segment()) && !isSealedHere(topic, find.segment())) {
-            request.answer().accept(unsealed(find));
+        if (isUnsealed(topic, find.segment())) {
+            // The node that sealed the segment may see the seal later than the sender did.
+            metadata.catchUp()
+                    .thenAccept(
+                            isUpToDate ->
+                                    metadata.view()
+                                            .topic(topic.name())
+                                            .filter(
+                                                    now ->
+                                                            now.id() == topic.id()
+                                                                    && !isUnsealed(
+                                                                            now, find.segment()))
+                                            .ifPresentOrElse(
+                                                    now -> find(now, find, request),
+                                                    () -> request.answer().accept(unsealed(find))));
             return;
         }
         forwarder.toHolder(
@@ -143,15 +164,6 @@ final class ReadHandlers {
         return topic.segment(number)
                 .filter(segment -> segment.state() != SegmentState.SEALED)
                 .isPresent();
-    }
-
-    /**
-     * The node that sealed the segment may see the seal in the metadata later than others do; its
-     * log knows.
-     */
-    private boolean isSealedHere(TopicMetadata topic, int number) {
-        return !topic.segment(number).map(SegmentMetadata::isReplicated).orElse(false)
-                && store.isSealed(StoredSegment.of(topic, number));
     }
 
     private static Reply unsealed(Command.Find find) {

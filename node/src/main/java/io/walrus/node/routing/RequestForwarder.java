@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
@@ -10,7 +11,6 @@ import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -32,11 +32,17 @@ final class RequestForwarder {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final PeerLinks peers;
+    private final SegmentReader reads;
     private final LongSupplier clockNanos;
     private final Queue<RoutedRequest> waiting = new ConcurrentLinkedQueue<>();
 
     RequestForwarder(
-            LeaseHolder self, MetadataService metadata, PeerLinks peers, LongSupplier clockNanos) {
+            LeaseHolder self,
+            MetadataService metadata,
+            PeerLinks peers,
+            SegmentReader reads,
+            LongSupplier clockNanos) {
+        this.reads = reads;
         this.self = self;
         this.metadata = metadata;
         this.peers = peers;
@@ -80,7 +86,7 @@ final class RequestForwarder {
         if (topic.isRemoved(number)) {
             answerRemoved(request, topic, number);
         } else if (segment.isEmpty()) {
-            request.answer().accept(noSegment(topic, number));
+            answerUnknownSegment(request, StoredSegment.of(topic, number));
         } else if (segment.get().isSealedEmpty()) {
             request.answer().accept(ifEmpty);
         } else if (segment.get().isLost(metadata.view())) {
@@ -94,8 +100,11 @@ final class RequestForwarder {
                 answerFromHere(
                         request,
                         held,
-                        SegmentHolders.retryOnDamage(segment.get(), here.apply(held))
-                                .thenApply(reply -> ifStillHeld(held, reply)),
+                        reads.here(
+                                held,
+                                segment.get(),
+                                () -> here.apply(held),
+                                RequestForwarder::isEnd),
                         holders.subList(1, holders.size()));
             } else {
                 toFirst(request, holders);
@@ -113,13 +122,41 @@ final class RequestForwarder {
                                 : removed);
     }
 
-    /** A copy that was removed while it was read looks as if it ended there. */
-    private Reply ifStillHeld(StoredSegment segment, Reply reply) {
-        if (segment.isAt(self.nodeId(), self.storeId(), metadata.view())) {
-            return reply;
-        }
-        throw new RefusedException(
-                ErrorCode.NO_LEADER, segment + " is not on this node any more; try again");
+    /** Whether a reply may say that a segment has nothing more. */
+    private static boolean isEnd(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? batch.entries().isEmpty()
+                : !(reply instanceof Reply.Fetched);
+    }
+
+    /** The sender may have seen the segment on another node, so this one catches up first. */
+    void answerUnknownSegment(RoutedRequest request, StoredSegment segment) {
+        metadata.catchUp()
+                .thenAccept(
+                        isUpToDate -> {
+                            ClusterMetadata view = metadata.view();
+                            Optional<TopicMetadata> topic =
+                                    view.topic(segment.topic().name())
+                                            .filter(known -> known.id() == segment.topic().id());
+                            if (isUpToDate
+                                    && topic.filter(
+                                                    known ->
+                                                            known.lastSegment().number()
+                                                                    < segment.number())
+                                            .isPresent()) {
+                                request.answer().accept(noSegment(topic.get(), segment.number()));
+                            } else {
+                                refuseOrWait(
+                                        request,
+                                        isUpToDate
+                                                ? new Reply.Err(
+                                                        ErrorCode.NO_LEADER,
+                                                        "this node has just learned of "
+                                                                + segment
+                                                                + "; try again")
+                                                : Refusals.unreachable());
+                            }
+                        });
     }
 
     private void answerFromHere(
@@ -176,7 +213,7 @@ final class RequestForwarder {
         return code.mayRetry() || code == ErrorCode.DAMAGED || code == ErrorCode.STORAGE_FAILED;
     }
 
-    static Reply noSegment(TopicMetadata topic, int number) {
+    private static Reply noSegment(TopicMetadata topic, int number) {
         return new Reply.Err(
                 ErrorCode.NO_SEGMENT,
                 "topic %s has segments %d to %d, asked for %d"

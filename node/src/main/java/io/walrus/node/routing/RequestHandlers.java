@@ -46,6 +46,7 @@ final class RequestHandlers {
     private final TopicChanges changes;
     private final RequestForwarder forwarder;
     private final LongTakes longTakes;
+    private final LongPolls longPolls;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
     RequestHandlers(
@@ -66,7 +67,8 @@ final class RequestHandlers {
             LongSupplier clockNanos) {
         this.metadata = metadata;
         this.changes = changes;
-        this.forwarder = new RequestForwarder(self, metadata, peers, clockNanos);
+        this.longPolls = longPolls;
+        this.forwarder = new RequestForwarder(self, metadata, peers, reads, clockNanos);
 
         var places = new ReadHandlers(forwarder, metadata, store, reads, cursors);
         on(Command.Fetch.class, places::fetch);
@@ -85,7 +87,7 @@ final class RequestHandlers {
         on(Command.GetCounted.class, shared::getCounted);
         on(Command.Peek.class, shared::peek);
         on(Command.Skip.class, shared::skip);
-        on(Command.Wait.class, (topic, wait, request) -> longPolls.add(wait, request));
+        on(Command.Wait.class, (topic, wait, request) -> longPolls.add(topic, wait, request));
 
         var named = new NamedCursors(metadata, bounds);
         on(Command.Cursor.class, (topic, it, request) -> named.position(topic, it, to(request)));
@@ -185,6 +187,12 @@ final class RequestHandlers {
                 topic,
                 command,
                 request.andThen(() -> longTakes.lookAgain(command.topic(), command.group())));
+    }
+
+    /** Wakes the WAIT and TAKE requests for a topic that has new entries. */
+    void wake(String topic) {
+        longPolls.lookAgain(topic);
+        longTakes.lookAgain(topic);
     }
 
     /** The TAKE requests that wait for entries. */

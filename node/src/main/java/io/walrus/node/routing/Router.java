@@ -1,48 +1,22 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.Future;
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.ViewChange;
-import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.append.AppendRouter;
-import io.walrus.node.cursor.SegmentHolders;
-import io.walrus.node.cursor.SegmentReader;
-import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.group.Groups;
-import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.replica.ReplicaMonitor;
-import io.walrus.node.replica.Replication;
-import io.walrus.node.replica.UnreplicatedSegments;
-import io.walrus.node.retention.Readers;
-import io.walrus.node.retention.RetentionMonitor;
-import io.walrus.node.retention.TopicSizes;
-import io.walrus.node.segment.LeadershipTransfer;
-import io.walrus.node.segment.RemovedSegments;
-import io.walrus.node.segment.Rollover;
-import io.walrus.node.segment.SegmentReconciler;
 import io.walrus.node.storage.AppendRequest;
-import io.walrus.node.storage.SegmentCopy;
-import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 
@@ -59,99 +33,31 @@ public final class Router {
     /** An append that its sender retries must be refused long before the sender times out. */
     private static final int SENDER_WAITS_PER_RPC = 4;
 
-    private final LeaseHolder self;
     private final MetadataService metadata;
-    private final SegmentStore store;
-    private final PeerLinks peers;
-    private final RoutingOptions options;
-    private final LongSupplier clockNanos;
-    private final Replication replication;
-    private final ReplicaMonitor replicaMonitor;
-    private final UnreplicatedSegments unreplicated;
-    private final Rollover rollover;
+    private final AppendRouter appends;
     private final TopicChanges changes;
     private final TopicLookup lookup;
-    private final LeadershipTransfer transfer;
-    private final AppendRouter appends;
-    private final SharedCursors cursors;
-    private final LongPolls longPolls;
-    private final RetentionMonitor retention;
-    private final RemovedSegments removed;
-    private final Groups groups;
-    private final RequestHandlers handlers;
-    private volatile SegmentReconciler reconciler;
+    private final Supplier<RequestHandlers> handlers;
+    private final long rpcNanos;
+    private final Scheduler clock;
 
     /**
-     * @param self this node's identity towards leases and seals
-     * @param gate says whether this node holds the lease of a segment
-     * @param liveNodes the nodes that may be given a segment
-     * @param clockNanos a monotonic clock
+     * @param handlers created later, because groups send their own requests through this router
      */
-    public Router(
-            LeaseHolder self,
+    Router(
             MetadataService metadata,
-            SegmentStore store,
-            PeerLinks peers,
-            WriteGate gate,
+            AppendRouter appends,
+            TopicChanges changes,
+            Supplier<RequestHandlers> handlers,
             RoutingOptions options,
-            Supplier<Set<Integer>> liveNodes,
-            LongSupplier clockNanos) {
-        this.self = self;
+            Scheduler clock) {
         this.metadata = metadata;
-        this.store = store;
-        this.peers = peers;
-        this.options = options;
-        this.clockNanos = clockNanos;
-        this.appends = new AppendRouter(self, metadata, store, peers, clockNanos);
-        var reads = new SegmentReader(self, metadata, store, peers);
-        this.replication = new Replication(self, metadata, store, peers, liveNodes, clockNanos);
-        this.cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
-        this.rollover = new Rollover(self, metadata, store, cursors, replication, liveNodes);
-        this.replicaMonitor =
-                new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
-        this.unreplicated = new UnreplicatedSegments(self, metadata, store, rollover);
+        this.appends = appends;
+        this.changes = changes;
         this.lookup = new TopicLookup(metadata);
-        this.changes = new TopicChanges(metadata, liveNodes, options.topicsMax());
-        var watches = new LeaderWatches(this::waitAt, this::wakeConsumers);
-        this.longPolls = new LongPolls(self, metadata, store, peers, cursors, watches, clockNanos);
-        this.groups =
-                new Groups(
-                        self,
-                        metadata,
-                        new GroupNode(this, metadata, rollover, cursors, reads, gate),
-                        System::currentTimeMillis);
-        store.whenDamaged(this::onDamage);
-        store.agreedCount(this::countOf);
-        var sizes = new TopicSizes(self, metadata, store, peers);
-        this.retention =
-                new RetentionMonitor(
-                        self,
-                        metadata,
-                        sizes,
-                        new Readers(cursors::position, this::groupPositions),
-                        rollover,
-                        System::currentTimeMillis);
-        this.removed = new RemovedSegments(store, replication);
-        this.handlers =
-                new RequestHandlers(
-                        self,
-                        metadata,
-                        store,
-                        peers,
-                        reads,
-                        cursors,
-                        rollover,
-                        changes,
-                        longPolls,
-                        watches,
-                        groups,
-                        replication.requests(),
-                        sizes,
-                        retention,
-                        clockNanos);
-        store.whenAcked(topic -> wakeConsumers(topic.name()));
-        this.transfer =
-                new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
+        this.handlers = handlers;
+        this.rpcNanos = TimeUnit.MILLISECONDS.toNanos(options.rpcTimeoutMillis());
+        this.clock = clock;
     }
 
     /**
@@ -173,9 +79,8 @@ public final class Router {
     }
 
     private long deadlineNanos(boolean isRetriedBySender) {
-        long rpcNanos = options.rpcTimeoutMillis() * 1_000_000;
-        return clockNanos.getAsLong()
-                + (isRetriedBySender ? rpcNanos / SENDER_WAITS_PER_RPC : rpcNanos);
+
+        return clock.nanoTime() + (isRetriedBySender ? rpcNanos / SENDER_WAITS_PER_RPC : rpcNanos);
     }
 
     /**
@@ -219,7 +124,7 @@ public final class Router {
     }
 
     private void ask(RoutedRequest request) {
-        whenKnown(request.command().topic(), request.answer(), () -> handlers.run(request));
+        whenKnown(request.command().topic(), request.answer(), () -> handlers.get().run(request));
     }
 
     /**
@@ -241,7 +146,8 @@ public final class Router {
     /** Creates a topic; also fine if it exists. */
     public void register(String topic, Consumer<Reply> answer) {
         var register = new Command.Register(topic);
-        handlers.run(new RoutedRequest(register, false, deadlineNanos(false), () -> true, answer));
+        handlers.get()
+                .run(new RoutedRequest(register, false, deadlineNanos(false), () -> true, answer));
     }
 
     /** Sets how many replicas segments are to have, where their topic has no number of its own. */
@@ -254,196 +160,18 @@ public final class Router {
         RetentionHandlers.keepAll(metadata, keep, answer);
     }
 
-    /** Seals a segment that this node leads and gives its topic the next one. */
-    public CompletionStage<Void> rollOver(SegmentId segment) {
-        return rollover.start(segment);
-    }
-
     /**
-     * Moves the leadership of all topics to other nodes, including topics that this node becomes
-     * leader of meanwhile; completes when it leads none, or when no other node can take over.
-     * Writers see a pause, as at any rollover.
-     */
-    public CompletionStage<Void> transferLeadership() {
-        return transfer.begin();
-    }
-
-    /** Copies to others what they need before this node may leave; goes on where it was. */
-    public CompletionStage<Void> copyToOthers() {
-        return replication.copyToOthers();
-    }
-
-    /** How many segments have to be copied before this node may leave. */
-    public long segmentsToCopy() {
-        return replication.toCopy();
-    }
-
-    /** The segments that are being copied to this node. */
-    public List<SegmentCopy> copying() {
-        return replication.copying();
-    }
-
-    /** The followers that lag in an open segment; empty unless this node leads it. */
-    public List<Integer> lagging(StoredSegment segment) {
-        return replication.lagging(segment);
-    }
-
-    /** Ends {@link #transferLeadership}: this node may lead topics again. */
-    public void endTransfer() {
-        transfer.end();
-    }
-
-    /** Whether this node leads no open segment, by its current metadata. */
-    public boolean leadsNothing() {
-        return transfer.ledHere(metadata.view()).isEmpty();
-    }
-
-    /** Whether a segment that this node holds has no entries, as far as they may be read. */
-    public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
-        return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
-    }
-
-    /** Starts to follow the metadata; call it when store and metadata are open. */
-    void start() {
-        reconciler = new SegmentReconciler(self, store, rollover, replication, appends::flush);
-        onChange(ViewChange.whole(metadata.view()));
-    }
-
-    /** The groups whose coordinator this node is. */
-    public Groups groups() {
-        return groups;
-    }
-
-    /**
-     * Where the groups of a topic stand: for each the first entry that is not done, which nobody
-     * may remove. Fails if one of them cannot be asked.
+     * Where the groups of a topic are: for each, the first entry that is not done and so must be
+     * kept. Fails if one of them cannot be asked.
      */
     public CompletionStage<List<CursorPosition>> groupPositions(TopicMetadata topic) {
-        return new GroupPositions((command, answer) -> ask(command, false, () -> true, answer))
+        return new GroupPositions(
+                        (command, answer) ->
+                                ask(
+                                        new Command.Pinned(topic.id(), 0, command),
+                                        false,
+                                        () -> true,
+                                        answer))
                 .of(topic.name());
-    }
-
-    /** Ends all long polls, now and later, so that they do not delay a shutdown. */
-    public void stopWaiting() {
-        longPolls.close();
-        handlers.longTakes().close();
-    }
-
-    /** Ends what this node does for other replicas. */
-    void stop() {
-        replication.stop();
-    }
-
-    /**
-     * Reacts to a change of the metadata. Only the topics that it names are checked, since there
-     * may be many.
-     */
-    void onChange(ViewChange change) {
-        SegmentReconciler started = reconciler;
-        if (started == null) {
-            return;
-        }
-        boolean hasLostTopics = started.onChange(change);
-        if (hasLostTopics) {
-            cursors.forgetDeleted(change.view());
-        }
-        removed.onChange(change);
-        transfer.onChange(change);
-        unreplicated.onChange(change);
-        change.topics()
-                .ifPresentOrElse(
-                        some -> {
-                            some.forEach(longPolls::lookAgain);
-                            some.forEach(appends::flush);
-                        },
-                        () -> {
-                            longPolls.lookAgain();
-                            appends.flush();
-                        });
-        handlers.retry();
-    }
-
-    private void flush() {
-        appends.flush();
-        handlers.retry();
-    }
-
-    /**
-     * Runs at each lease sync: retries what waits or has failed, and refuses what has waited too
-     * long.
-     */
-    void tick() {
-        longPolls.lookAgain();
-        handlers.longTakes().lookAgain();
-        groups.tick();
-        cursors.settle();
-        rollover.retry();
-        replicaMonitor.tick();
-        unreplicated.proceed();
-        transfer.proceed();
-        flush();
-        appends.expire();
-    }
-
-    /**
-     * Runs rarely, to catch what was missed: rolls over full segments, removes what topics are to
-     * keep no more and the data of deleted topics, and disconnects nodes that have left the
-     * cluster.
-     */
-    void monitor() {
-        ClusterMetadata view = metadata.view();
-        peers.keepOnly(view.nodes().values());
-        onChange(ViewChange.whole(view));
-        SegmentReconciler started = reconciler;
-        if (started != null) {
-            started.dropDeletedNow(view);
-            removed.deleteNow(view);
-            cursors.forgetDeleted(view);
-            retention.monitor();
-        }
-        appends.forgetDeleted(view);
-        replicaMonitor.monitor();
-        groups.monitor();
-        for (TopicMetadata topic : view.topics().values()) {
-            topic.openSegment()
-                    .filter(open -> open.leaderNode() == self.nodeId())
-                    .map(open -> new SegmentId(topic.name(), open.number()))
-                    .filter(segment -> store.isStopped(StoredSegment.of(topic, segment.number())))
-                    .ifPresent(rollover::start);
-        }
-    }
-
-    /** Other replicas serve and repair only sealed segments, so damage ends an open one. */
-    private void onDamage(StoredSegment segment) {
-        if (segment.knownIn(metadata.view())
-                .filter(SegmentHolders::endsOnDamage)
-                .filter(self::opened)
-                .isPresent()) {
-            rollover.start(segment.id()).thenRun(() -> replication.replaceDamaged(segment));
-        } else {
-            replication.replaceDamaged(segment);
-        }
-    }
-
-    private void wakeConsumers(String topic) {
-        longPolls.lookAgain(topic);
-        handlers.longTakes().lookAgain(topic);
-    }
-
-    private Future<Boolean> waitAt(int nodeId, Command.Wait wait) {
-        return metadata.view()
-                .node(nodeId)
-                .map(node -> peers.waitAt(node, wait))
-                .orElse(Future.succeededFuture(false));
-    }
-
-    private OptionalLong countOf(StoredSegment segment) {
-        return segment.knownIn(metadata.view())
-                .map(SegmentMetadata::count)
-                .orElse(OptionalLong.empty());
-    }
-
-    private boolean isWritable(SegmentId segment) {
-        return StoredSegment.find(metadata.view(), segment).filter(store::isWritable).isPresent();
     }
 }

@@ -5,36 +5,37 @@ import io.vertx.core.VerticleBase;
 import io.walrus.metadata.MetadataService;
 
 /**
- * Runs the timers of the router on one event loop: the lease sync and the monitor.
+ * Runs the timers of {@link Maintenance} on one event loop: the lease sync and the monitor.
  *
  * <p>Deploy one instance, after storage and metadata are open.
  */
 public final class RoutingVerticle extends VerticleBase {
 
-    private final Router router;
+    private final Maintenance maintenance;
     private final MetadataService metadata;
     private final RoutingOptions options;
     private MetadataService.Subscription subscription;
 
-    public RoutingVerticle(Router router, MetadataService metadata, RoutingOptions options) {
-        this.router = router;
+    public RoutingVerticle(
+            Maintenance maintenance, MetadataService metadata, RoutingOptions options) {
+        this.maintenance = maintenance;
         this.metadata = metadata;
         this.options = options;
     }
 
     @Override
     public Future<?> start() {
-        subscription = metadata.onChange(router::onChange);
-        router.start();
-        vertx.setPeriodic(options.leaseSyncMillis(), tick -> router.tick());
-        vertx.setPeriodic(options.monitorMillis(), tick -> router.monitor());
+        subscription = metadata.onChange(maintenance::onChange);
+        maintenance.start();
+        vertx.setPeriodic(options.leaseSyncMillis(), tick -> maintenance.tick());
+        vertx.setPeriodic(options.monitorMillis(), tick -> maintenance.monitor());
         return Future.succeededFuture();
     }
 
     @Override
     public Future<?> stop() {
         subscription.close();
-        router.stop();
+        maintenance.stop();
         return Future.succeededFuture();
     }
 }

@@ -14,6 +14,8 @@ import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.segment.NextLeader;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -21,7 +23,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -31,21 +32,27 @@ import java.util.function.Supplier;
  */
 final class TopicChanges {
 
-    /** Five seconds in all, which is less than a client waits for its reply. */
-    private static final int ROLLOVER_CHECKS_MAX = 250;
+    /** Less than a client waits for its reply. */
+    private static final long ROLLOVER_MILLIS_MAX = 5_000;
 
     private static final long ROLLOVER_CHECK_MILLIS = 20;
 
     private final MetadataService metadata;
     private final Supplier<Set<Integer>> liveNodes;
     private final int topicsMax;
+    private final Retry rolloverCheck;
 
     /** Creations in flight on this node, and the leader of the latest one. */
     private int creations;
 
     private int lastLeader;
 
-    TopicChanges(MetadataService metadata, Supplier<Set<Integer>> liveNodes, int topicsMax) {
+    TopicChanges(
+            MetadataService metadata,
+            Supplier<Set<Integer>> liveNodes,
+            int topicsMax,
+            Scheduler scheduler) {
+        this.rolloverCheck = Retry.every(scheduler, ROLLOVER_CHECK_MILLIS);
         this.topicsMax = topicsMax;
         this.metadata = metadata;
         this.liveNodes = liveNodes;
@@ -181,25 +188,20 @@ final class TopicChanges {
                 .thenAccept(
                         outcome -> {
                             if (outcome.isApplied()) {
-                                whenReplicated(
-                                        ROLLOVER_CHECKS_MAX, () -> answer.accept(Reply.ok()));
+                                rolloverCheck
+                                        .await(this::areAllReplicated, ROLLOVER_MILLIS_MAX)
+                                        .thenRun(() -> answer.accept(Reply.ok()));
                             } else {
                                 answer.accept(Refusals.of(outcome, "the same again is safe"));
                             }
                         });
     }
 
-    /** Waits for the leaders to roll over, so that the client's next ack comes from two disks. */
-    private void whenReplicated(int checksLeft, Runnable goOn) {
+    /** Whether the leaders have rolled over, so that the client's next ack comes from two disks. */
+    private boolean areAllReplicated() {
         ClusterMetadata view = metadata.view();
-        if (checksLeft == 0
-                || view.topics().values().stream()
-                        .noneMatch(topic -> UnreplicatedSegments.hasOne(view, topic))) {
-            goOn.run();
-        } else {
-            CompletableFuture.delayedExecutor(ROLLOVER_CHECK_MILLIS, TimeUnit.MILLISECONDS)
-                    .execute(() -> whenReplicated(checksLeft - 1, goOn));
-        }
+        return view.topics().values().stream()
+                .noneMatch(topic -> UnreplicatedSegments.hasOne(view, topic));
     }
 
     private boolean isKnown(String topic) {

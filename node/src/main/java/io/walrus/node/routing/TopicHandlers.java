@@ -1,11 +1,11 @@
 package io.walrus.node.routing;
 
-import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 
 /** Rolls over, configures and deletes topics. */
@@ -33,13 +33,20 @@ final class TopicHandlers {
     }
 
     private void rollHere(TopicMetadata topic, RoutedRequest request) {
-        int number = topic.lastSegment().number();
-        if (store.readableCount(StoredSegment.of(topic, number)) == 0) {
+        StoredSegment segment = StoredSegment.of(topic, topic.lastSegment().number());
+        if (store.readableCount(segment) == 0 && store.isTopicEnd(segment, topic.epoch())) {
             request.answer().accept(Reply.ok());
             return;
         }
-        forwarder.answer(
-                request, rollover.start(new SegmentId(topic.name(), number)), done -> Reply.ok());
+        if (store.readableCount(segment) == 0) {
+            forwarder.answer(
+                    request,
+                    new Reply.Err(
+                            ErrorCode.NO_LEADER,
+                            "this node does not hold the lease of " + segment + "; try again"));
+            return;
+        }
+        forwarder.answer(request, rollover.start(segment), done -> Reply.ok());
     }
 
     /** Takes effect when the owner of the shared cursor sees the change. */

@@ -1,10 +1,12 @@
 package io.walrus.node.segment;
 
 import io.walrus.metadata.Outcome;
+import io.walrus.node.storage.SegmentStateException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
 
 /** Turns failures into the errors that clients get. */
 public final class Refusals {
@@ -21,6 +23,12 @@ public final class Refusals {
         }
         if (cause instanceof WalException refused) {
             return new Reply.Err(codeOf(refused), refused.getMessage());
+        }
+        if (cause instanceof SegmentStateException) {
+            return new Reply.Err(ErrorCode.NO_LEADER, cause.getMessage());
+        }
+        if (cause instanceof RejectedExecutionException) {
+            return new Reply.Err(ErrorCode.STOPPING, "the node is stopping");
         }
         return new Reply.Err(ErrorCode.INTERNAL, String.valueOf(cause.getMessage()));
     }
@@ -50,6 +58,8 @@ public final class Refusals {
             case DAMAGED -> ErrorCode.DAMAGED;
             case OUT_OF_RANGE -> ErrorCode.GONE;
             case FULL, IO -> ErrorCode.STORAGE_FULL;
+            // The copy was deleted while it was in use.
+            case NO_TOPIC -> ErrorCode.NO_LEADER;
             case CLOSED -> ErrorCode.STOPPING;
             default -> ErrorCode.STORAGE_FAILED;
         };

@@ -8,6 +8,7 @@ import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -19,9 +20,11 @@ public interface Replicas {
 
     /**
      * Has the replicas of a segment that this node wrote seal it at its count. Completes with those
-     * that have, once they are enough.
+     * that have, once they are enough. Fails with {@code DAMAGED} if no replica can supply an
+     * entry.
      */
-    CompletionStage<List<Replica>> seal(StoredSegment segment, SegmentMetadata known, long count);
+    CompletionStage<List<Replica>> seal(
+            StoredSegment segment, SegmentMetadata known, long count, Stalls.Work work);
 
     /** The segment is led here no more: nothing is sent any longer. */
     void close(StoredSegment segment);

@@ -15,7 +15,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.ErrorCode;
 import java.util.HashSet;
 import java.util.List;
@@ -40,12 +40,11 @@ public final class Rollover {
 
     /** Stops a topic's shared cursor while the next leader takes it over. */
     public interface Cursors {
-        CompletionStage<Void> freeze(StoredTopic topic);
+        CompletionStage<Void> freeze(StoredSegment segment);
 
-        void thaw(StoredTopic topic);
+        /** Has no effect if the cursor was frozen for a later segment in the meantime. */
+        void thaw(StoredSegment segment);
     }
-
-    private static final System.Logger LOG = System.getLogger(Rollover.class.getName());
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -53,11 +52,12 @@ public final class Rollover {
     private final Cursors cursors;
     private final Replicas replicas;
     private final Supplier<Set<Integer>> liveNodes;
-    private final Map<SegmentId, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
-    private final Set<SegmentId> failed = ConcurrentHashMap.newKeySet();
+    private final Stalls stalls;
+    private final Map<StoredSegment, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
+    private final Set<StoredSegment> failed = ConcurrentHashMap.newKeySet();
 
-    /** Topics whose cursor is frozen, by the segment whose seal may still be applied. */
-    private final Map<SegmentId, StoredTopic> frozen = new ConcurrentHashMap<>();
+    /** Segments whose seal may still be applied, and whose topic's cursor is frozen for that. */
+    private final Set<StoredSegment> frozen = ConcurrentHashMap.newKeySet();
 
     public Rollover(
             LeaseHolder self,
@@ -65,7 +65,9 @@ public final class Rollover {
             SegmentStore store,
             Cursors cursors,
             Replicas replicas,
-            Supplier<Set<Integer>> liveNodes) {
+            Supplier<Set<Integer>> liveNodes,
+            Stalls stalls) {
+        this.stalls = stalls;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -74,63 +76,103 @@ public final class Rollover {
         this.liveNodes = liveNodes;
     }
 
+    /** As {@link #start(StoredSegment)}, for the topic that has this name now. */
+    public CompletionStage<Void> start(SegmentId segment) {
+        return StoredSegment.find(metadata.view(), segment)
+                .map(this::start)
+                .orElseGet(() -> CompletableFuture.completedStage(null));
+    }
+
     /**
      * Starts or joins the rollover of a segment that this node leads; completes when the metadata
-     * on this node shows the segment sealed.
+     * on this node shows that the segment is no longer open.
      */
-    public CompletionStage<Void> start(SegmentId segment) {
+    public CompletionStage<Void> start(StoredSegment segment) {
         var mine = new CompletableFuture<Void>();
         CompletableFuture<Void> first = running.putIfAbsent(segment, mine);
         if (first != null) {
             return first;
         }
-        attempt(segment)
+        Stalls.Work work = track(segment);
+        attempt(segment, work)
                 .whenComplete(
                         (done, failure) -> {
                             running.remove(segment);
                             if (failure == null) {
                                 mine.complete(null);
                             } else {
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "rollover of {0} not done yet, it is tried again: {1}",
-                                        segment,
-                                        Refusals.of(failure).message());
-                                failed.add(segment);
+                                retryLater(segment, work, failure);
                                 mine.completeExceptionally(failure);
                             }
                         });
         return mine;
     }
 
+    private Stalls.Work track(StoredSegment segment) {
+        return segment.track(stalls, Stalls.Kind.ROLLOVER, () -> toSeal(segment).isPresent());
+    }
+
+    private void retryLater(StoredSegment segment, Stalls.Work work, Throwable failure) {
+        if (toSeal(segment).isPresent()) {
+            work.failed(Refusals.of(failure).message());
+        }
+        failed.add(segment);
+    }
+
     /** Retries failed rollovers. */
     public void retry() {
-        for (SegmentId segment : failed) {
+        for (StoredSegment segment : List.copyOf(failed)) {
             if (failed.remove(segment)) {
                 start(segment);
             }
         }
     }
 
-    private CompletionStage<Void> attempt(SegmentId segment) {
-        Optional<SegmentMetadata> ours = unsealedHere(segment);
-        Optional<StoredSegment> held = StoredSegment.find(metadata.view(), segment);
-        if (ours.isEmpty() || held.isEmpty()) {
+    private CompletionStage<Void> attempt(StoredSegment segment, Stalls.Work work) {
+        Optional<SegmentMetadata> ours = toSeal(segment);
+        if (ours.isEmpty()) {
             thaw(segment);
             return CompletableFuture.completedFuture(null);
         }
-        if (ours.get().isReplicated() && !self.opened(ours.get())) {
-            return giveUp(segment);
+        if (!ours.get().isReplicated()) {
+            return seal(segment, ours.get(), work);
         }
-        StoredTopic topic = held.get().topic();
-        return store.seal(held.get())
-                .thenCompose(count -> freeze(segment, topic).thenApply(still -> count))
-                .thenCompose(count -> sealEverywhere(held.get(), ours.get(), count))
+        if (!self.opened(ours.get()) || store.replicas().isDamaged(segment)) {
+            return giveUp(segment, Set.of()).thenRun(() -> thaw(segment));
+        }
+        // The replicas can seal it without this node, whose log may be what failed.
+        return seal(segment, ours.get(), work)
+                .exceptionallyCompose(
+                        failure ->
+                                isOfStorage(failure)
+                                        ? giveUp(segment, Set.of()).thenRun(() -> thaw(segment))
+                                        : CompletableFuture.failedStage(failure));
+    }
+
+    private static boolean isOfStorage(Throwable failure) {
+        ErrorCode code = Refusals.of(failure).code();
+        return code == ErrorCode.DAMAGED
+                || code == ErrorCode.STORAGE_FAILED
+                || code == ErrorCode.STORAGE_FULL;
+    }
+
+    private CompletionStage<Void> seal(
+            StoredSegment segment, SegmentMetadata ours, Stalls.Work work) {
+        return store.seal(segment)
+                .thenCompose(count -> freeze(segment).thenApply(still -> count))
+                .thenCompose(count -> sealEverywhere(segment, ours, count, work))
                 .thenCompose(
                         end ->
-                                replicas.cursor(topic, segment.number())
+                                replicas.cursor(segment.topic(), segment.number())
                                         .thenCompose(
-                                                place -> propose(segment, ours.get(), end, place)))
+                                                place ->
+                                                        propose(
+                                                                segment.id(),
+                                                                ours,
+                                                                end,
+                                                                place.within(
+                                                                        segment.number(),
+                                                                        end.count()))))
                 .thenAccept(outcome -> requireSealed(segment, outcome))
                 .whenComplete((done, failure) -> thawIfSealed(segment));
     }
@@ -139,63 +181,63 @@ public final class Rollover {
     private record Sealed(long count, List<Replica> holders) {}
 
     private CompletionStage<Sealed> sealEverywhere(
-            StoredSegment segment, SegmentMetadata ours, long count) {
+            StoredSegment segment, SegmentMetadata ours, long count, Stalls.Work work) {
         return ours.isReplicated()
-                ? replicas.seal(segment, ours, count).thenApply(have -> new Sealed(count, have))
+                ? replicas.seal(segment, ours, count, work)
+                        .thenApply(have -> new Sealed(count, have))
                 : CompletableFuture.completedStage(new Sealed(count, List.of()));
     }
 
     /**
      * Ends the leadership of this node without a count, which the replicas find together: after a
-     * restart its log may have less than was acknowledged, or when too few replicas answer.
+     * restart or damage its log may have less than was acknowledged, or too few replicas answer.
+     *
+     * @param avoided nodes that the next segment is placed on only if there are no others
      */
-    public CompletionStage<Void> giveUp(SegmentId segment) {
-        return giveUp(segment, Set.of());
-    }
-
-    /** Likewise, and places the next segment on other nodes than {@code avoided} if it can. */
-    public CompletionStage<Void> giveUp(SegmentId segment, Set<Integer> avoided) {
+    public CompletionStage<Void> giveUp(StoredSegment segment, Set<Integer> avoided) {
+        Stalls.Work work = track(segment);
+        // The next leader may acknowledge entries before this node sees that it has lost the
+        // segment.
+        store.stopWriting(segment);
         return NextLeader.chosen(metadata, () -> beginSeal(segment, avoided))
-                .thenAccept(
-                        outcome -> {
-                            boolean isOpen =
-                                    unsealedHere(segment)
-                                            .filter(one -> one.state() == SegmentState.OPEN)
-                                            .isPresent();
-                            if (isOpen) {
-                                throw unsealed(segment, outcome);
+                .thenAccept(outcome -> requireSealed(segment, outcome))
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                retryLater(segment, work, failure);
                             }
                         });
     }
 
-    private CompletionStage<Outcome> beginSeal(SegmentId segment, Set<Integer> avoided) {
-        Optional<SegmentMetadata> ours = unsealedHere(segment);
+    private CompletionStage<Outcome> beginSeal(StoredSegment segment, Set<Integer> avoided) {
+        Optional<SegmentMetadata> ours = toSeal(segment);
         return ours.isEmpty()
                 ? CompletableFuture.completedStage(new Outcome.Applied(0, false))
                 : metadata.propose(
                         new MetadataCommand.BeginSeal(
-                                segment, ours.get().epoch(), Optional.of(next(segment, avoided))));
+                                segment.id(),
+                                ours.get().epoch(),
+                                Optional.of(next(segment.id(), avoided))));
     }
 
-    private CompletionStage<Void> freeze(SegmentId segment, StoredTopic topic) {
-        frozen.put(segment, topic);
-        return cursors.freeze(topic);
+    private CompletionStage<Void> freeze(StoredSegment segment) {
+        frozen.add(segment);
+        return cursors.freeze(segment);
     }
 
     /**
      * Thaws the cursor only when the metadata shows the seal. Until then a proposal without an
      * answer may still be applied, and the next owner would hand out again what is handed out here.
      */
-    private void thawIfSealed(SegmentId segment) {
-        if (unsealedHere(segment).isEmpty()) {
+    private void thawIfSealed(StoredSegment segment) {
+        if (toSeal(segment).isEmpty()) {
             thaw(segment);
         }
     }
 
-    private void thaw(SegmentId segment) {
-        StoredTopic topic = frozen.remove(segment);
-        if (topic != null) {
-            cursors.thaw(topic);
+    private void thaw(StoredSegment segment) {
+        if (frozen.remove(segment)) {
+            cursors.thaw(segment);
         }
     }
 
@@ -248,16 +290,23 @@ public final class Rollover {
      * Fails unless the metadata on this node shows the seal, whatever the proposal returned: the
      * cursor may serve again only then.
      */
-    private void requireSealed(SegmentId segment, Outcome outcome) {
-        if (unsealedHere(segment).isPresent()) {
-            throw unsealed(segment, outcome);
+    private void requireSealed(StoredSegment segment, Outcome outcome) {
+        if (toSeal(segment).isPresent()) {
+            throw unsealed(segment.id(), outcome);
         }
     }
 
-    private Optional<SegmentMetadata> unsealedHere(SegmentId segment) {
-        return metadata.view()
-                .segment(segment)
-                .filter(known -> known.state() != SegmentState.SEALED)
+    /**
+     * The segment, as long as only this node can end it. A sealing one with replicas is recovered
+     * instead.
+     */
+    private Optional<SegmentMetadata> toSeal(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .filter(
+                        known ->
+                                known.isReplicated()
+                                        ? known.state() == SegmentState.OPEN
+                                        : known.state() != SegmentState.SEALED)
                 .filter(known -> known.leaderNode() == self.nodeId())
                 .filter(known -> known.leaderStore().equals(self.storeId()));
     }

@@ -125,6 +125,17 @@ public final class SegmentReconciler {
         }
     }
 
+    /** Rolls over the open segments whose writers have stopped, in case that was missed. */
+    public void rollOverStopped(ClusterMetadata view) {
+        for (TopicMetadata topic : view.topics().values()) {
+            topic.openSegment()
+                    .filter(open -> open.leaderNode() == self.nodeId())
+                    .map(open -> StoredSegment.of(topic, open.number()))
+                    .filter(store::isStopped)
+                    .ifPresent(rollover::start);
+        }
+    }
+
     /** A failed removal is retried with the next change. */
     private void dropped(StoredTopic topic, Throwable failure) {
         dropping.remove(topic);
@@ -148,7 +159,7 @@ public final class SegmentReconciler {
             if (open.isReplicated()) {
                 replicas.close(segment);
             } else {
-                rollover.start(segment.id());
+                rollover.start(segment);
             }
             return;
         }
@@ -156,8 +167,7 @@ public final class SegmentReconciler {
             return;
         }
         if (!self.opened(open)) {
-            rollover.start(segment.id())
-                    .whenComplete((done, failure) -> forgetIf(failure, segment));
+            rollover.start(segment).whenComplete((done, failure) -> forgetIf(failure, segment));
             return;
         }
         var quorum = DurableQuorum.of(self.nodeId(), open.replicas(), open.ackQuorum());

@@ -1,12 +1,14 @@
 package io.walrus.node.storage;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.task.SerialTask;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The stored shared cursor of one topic: a small log of places, of which the last one counts.
@@ -24,6 +26,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The term is the segment whose leader moved the cursor there, and is left out where segments have
  * one replica. A leader may have told only this node of a place before it failed, and handed
  * nothing out: so a place counts in its own term only, and the next term may begin before it.
+ *
+ * <p>If the log is damaged, the last readable place counts, and the next move starts a new log.
  */
 final class CursorLog {
 
@@ -46,9 +50,13 @@ final class CursorLog {
     }
 
     private final Wal wal;
-    private final Executor workers;
+
     private final String stream;
-    private final AtomicBoolean givesUp = new AtomicBoolean();
+    private final SerialTask truncation;
+    private volatile long firstNeeded;
+
+    /** A damaged stream takes no more entries. */
+    private boolean isDamaged;
 
     /** The last one that is stored, and the last one that is stored or being written. */
     private Mark stored;
@@ -56,9 +64,10 @@ final class CursorLog {
     private Mark written;
     private CompletionStage<Void> lastWrite = CompletableFuture.completedStage(null);
 
-    private CursorLog(Wal wal, Executor workers, String stream, Mark stored) {
+    private CursorLog(Wal wal, Executor workers, String stream, Mark stored, boolean isDamaged) {
+        this.isDamaged = isDamaged;
         this.wal = wal;
-        this.workers = workers;
+        this.truncation = new SerialTask(() -> CompletableFuture.runAsync(this::truncate, workers));
         this.stream = stream;
         this.stored = stored;
         this.written = stored;
@@ -70,13 +79,40 @@ final class CursorLog {
     static CursorLog open(Wal wal, Executor workers, StoredTopic topic) {
         String stream = SegmentStreams.cursorStreamOf(topic);
         wal.create(stream);
-        long end = wal.endOffset(stream);
-        if (end == wal.startOffset(stream)) {
-            return new CursorLog(wal, workers, stream, new Mark(NO_TERM, CursorPosition.START));
+        boolean isDamaged =
+                wal.recovery().damages().stream().anyMatch(damage -> damage.topic().equals(stream));
+        Optional<Mark> last = Optional.empty();
+        for (long at = wal.endOffset(stream) - 1;
+                last.isEmpty() && at >= wal.startOffset(stream);
+                at--) {
+            last = read(wal, stream, at);
+            isDamaged |= last.isEmpty();
         }
-        ByteBuffer last = wal.readAt(stream, end - 1, Integer.MAX_VALUE).get(0).payload();
-        int term = last.remaining() == PLACE_BYTES ? NO_TERM : (int) last.getLong(PLACE_BYTES);
-        return new CursorLog(wal, workers, stream, new Mark(term, placeIn(last)));
+        Mark stored = last.orElse(new Mark(NO_TERM, CursorPosition.START));
+        if (isDamaged) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "the shared cursor of {0} is damaged on this node; its last readable position is {1}."
+                            + " If no other replica has a later one, entries after it may be delivered again. Check the disk",
+                    topic,
+                    stored.place());
+        }
+        return new CursorLog(wal, workers, stream, stored, isDamaged);
+    }
+
+    /** Empty if the entry is damaged. */
+    private static Optional<Mark> read(Wal wal, String stream, long offset) {
+        try {
+            ByteBuffer bytes = wal.readAt(stream, offset, 1).get(0).payload();
+            int term =
+                    bytes.remaining() == PLACE_BYTES ? NO_TERM : (int) bytes.getLong(PLACE_BYTES);
+            return Optional.of(new Mark(term, placeIn(bytes)));
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused)) {
+                return Optional.empty();
+            }
+            throw refused;
+        }
     }
 
     /** Whether these bytes are what a cursor log stores. */
@@ -121,6 +157,10 @@ final class CursorLog {
         if (mark.equals(written)) {
             return lastWrite;
         }
+        if (isDamaged) {
+            wal.delete(stream);
+            isDamaged = false;
+        }
         CompletionStage<Long> appended = wal.appendAsync(stream, bytesOf(mark));
         written = mark;
         lastWrite = appended.thenAccept(at -> stored(mark, at));
@@ -149,7 +189,8 @@ final class CursorLog {
             stored = stored.isBefore(mark) ? mark : stored;
         }
         if (offset % PLACES_KEPT_MAX == PLACES_KEPT_MAX - 1) {
-            giveUpBefore(offset);
+            firstNeeded = offset;
+            truncation.request();
         }
     }
 
@@ -160,25 +201,16 @@ final class CursorLog {
         }
     }
 
-    /**
-     * The cursor has moved, whatever comes of this; what stays now goes the next time. One at a
-     * time.
-     */
-    private void giveUpBefore(long offset) {
-        if (givesUp.compareAndSet(false, true)) {
-            CompletableFuture.runAsync(() -> wal.truncateBefore(stream, offset), workers)
-                    .whenComplete((done, failure) -> gaveUp(failure));
-        }
-    }
-
-    private void gaveUp(Throwable failure) {
-        givesUp.set(false);
-        if (failure != null) {
+    /** The cursor has moved whether or not this succeeds; the next truncation removes the rest. */
+    private void truncate() {
+        try {
+            wal.truncateBefore(stream, firstNeeded);
+        } catch (WalException refused) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "older places in {0} are kept for now: {1}",
                     stream,
-                    failure.getMessage());
+                    refused.getMessage());
         }
     }
 }

@@ -92,7 +92,7 @@ final class EntryFinder {
 
     private OptionalLong findNow(String stream, ProducerSequence mark) {
         if (!wal.isSealed(stream)) {
-            throw new IllegalStateException("expected a sealed segment, " + stream + " is open");
+            throw new SegmentStateException("expected a sealed segment, " + stream + " is open");
         }
         Map.Entry<Long, Row> row =
                 kept.computeIfAbsent(new Key(stream, mark.producer()), this::rowsOf)

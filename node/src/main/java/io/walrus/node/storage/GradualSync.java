@@ -1,8 +1,9 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.SerialTask;
 import io.walrus.wal.WalException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -14,20 +15,20 @@ final class GradualSync {
     private static final long BYTES = 32 << 20;
 
     private final Runnable sync;
-    private final Executor workers;
+
     private final AtomicLong unsynced = new AtomicLong();
-    private final AtomicBoolean isRunning = new AtomicBoolean();
+    private final SerialTask syncing;
 
     GradualSync(Runnable sync, Executor workers) {
         this.sync = sync;
-        this.workers = workers;
+        this.syncing = new SerialTask(() -> CompletableFuture.runAsync(this::run, workers));
     }
 
     /** So much was written; any thread, returns at once. */
     void written(long bytes) {
-        if (unsynced.addAndGet(bytes) >= BYTES && isRunning.compareAndSet(false, true)) {
+        if (unsynced.addAndGet(bytes) >= BYTES) {
             unsynced.set(0);
-            workers.execute(this::run);
+            syncing.request();
         }
     }
 
@@ -36,8 +37,6 @@ final class GradualSync {
             sync.run();
         } catch (WalException closedOrFailed) {
             // A failed log tells every append.
-        } finally {
-            isRunning.set(false);
         }
     }
 }

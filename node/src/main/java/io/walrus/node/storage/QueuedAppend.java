@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,13 +16,17 @@ final class QueuedAppend {
 
     private final Consumer<AppendOutcome> whenDone;
     private final StorageObserver observer;
-    private final long queuedNanos = System.nanoTime();
+    private final Scheduler clock;
+    private final long queuedNanos;
 
     QueuedAppend(
             AppendRequest request,
             AppendPipeline pipeline,
             Consumer<AppendOutcome> whenDone,
-            StorageObserver observer) {
+            StorageObserver observer,
+            Scheduler clock) {
+        this.clock = clock;
+        this.queuedNanos = clock.nanoTime();
         this.request = request;
         this.pipeline = pipeline;
         this.bytes = bytesOf(request.payloads());
@@ -57,7 +62,7 @@ final class QueuedAppend {
                     count == request.count()
                             ? bytes
                             : bytesOf(request.payloads().subList(0, count)),
-                    System.nanoTime() - queuedNanos);
+                    clock.nanoTime() - queuedNanos);
         } else {
             observer.notAppended(outcome);
         }

@@ -5,6 +5,7 @@ import static io.walrus.node.storage.SegmentStreams.streamOf;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -26,19 +27,21 @@ public final class ReplicaStore {
     private final Wal wal;
     private final Executor workers;
     private final Function<StoredTopic, CursorLog> cursors;
-    private final BiConsumer<StoredSegment, Throwable> wasRead;
+    private final DamageRecord damage;
+    private final Consumer<StoredSegment> whenDamaged;
     private final Map<StoredSegment, ReplicaWriter> writers = new ConcurrentHashMap<>();
 
     /**
-     * @param wasRead told of each read, with a failure or null
+     * @param whenDamaged called each time a read finds damage
      */
     ReplicaStore(
             Wal wal,
             Executor workers,
             Function<StoredTopic, CursorLog> cursors,
-            BiConsumer<StoredSegment, Throwable> wasRead) {
+            Consumer<StoredSegment> whenDamaged) {
         this.cursors = cursors;
-        this.wasRead = wasRead;
+        this.damage = new DamageRecord(wal);
+        this.whenDamaged = whenDamaged;
         this.wal = wal;
         this.workers = workers;
     }
@@ -57,7 +60,9 @@ public final class ReplicaStore {
      */
     public CompletionStage<Long> store(
             StoredSegment segment, long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        return writer(segment).store(offset, entries, appendedAt);
+        return damage.isDamaged(segment)
+                ? CompletableFuture.failedStage(damaged(segment))
+                : writer(segment).store(offset, entries, appendedAt);
     }
 
     /** As {@link #store}, for entries that another node has. */
@@ -105,9 +110,70 @@ public final class ReplicaStore {
      * see yet. What was appended together is not divided.
      */
     public CompletionStage<List<Entry>> raw(StoredSegment segment, long offset, int bytesMax) {
-        return this.<List<Entry>>onWorker(
-                        () -> wal.readBatchesAt(streamOf(segment), offset, bytesMax))
-                .whenComplete((entries, failure) -> wasRead.accept(segment, failure));
+        return onWorker(
+                () ->
+                        read(
+                                segment,
+                                offset,
+                                () -> wal.readBatchesAt(streamOf(segment), offset, bytesMax)));
+    }
+
+    /** Runs a read that starts at that offset, and records the damage that it finds. */
+    <T> T read(StoredSegment segment, long offset, Supplier<T> read) {
+        try {
+            return read.get();
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused)) {
+                foundDamage(segment, offset);
+            }
+            throw refused;
+        }
+    }
+
+    private void foundDamage(StoredSegment segment, long offset) {
+        damage.add(segment, offset);
+        whenDamaged.accept(segment);
+    }
+
+    /** How many entries of the segment are here, whether or not readers may see them. */
+    public long count(StoredSegment segment) {
+        String stream = streamOf(segment);
+        return wal.exists(stream) ? wal.endOffset(stream) : 0;
+    }
+
+    /** Whether this copy has unreadable entries, or may lack entries that it once confirmed. */
+    public boolean isDamaged(StoredSegment segment) {
+        return damage.isDamaged(segment);
+    }
+
+    /** The offsets that are known to be unreadable here, in order. */
+    public List<Long> damagedOffsets(StoredSegment segment) {
+        return damage.offsets(segment);
+    }
+
+    /** All segments for which {@link #isDamaged} is true. */
+    public List<StoredSegment> damaged() {
+        return damage.segments();
+    }
+
+    private static WalException damaged(StoredSegment segment) {
+        return new WalException(
+                WalException.Kind.DAMAGED,
+                "the copy of %s on this node is damaged".formatted(segment));
+    }
+
+    /**
+     * Deletes a damaged copy so that it can be copied again. It counts as damaged, also after a
+     * crash, until the new copy is sealed.
+     */
+    public CompletionStage<Void> clear(StoredSegment segment) {
+        return writer(segment)
+                .clear(
+                        () -> {
+                            damage.beginReplacing(segment);
+                            deleteStream(segment);
+                            damage.emptied(segment);
+                        });
     }
 
     /**
@@ -120,11 +186,14 @@ public final class ReplicaStore {
                     String stream = streamOf(segment);
                     wal.create(stream);
                     if (wal.endOffset(stream) < count) {
-                        throw new IllegalStateException(
+                        throw new SegmentStateException(
                                 "expected at least %d entries in %s, found %d"
                                         .formatted(count, segment, wal.endOffset(stream)));
                     }
                     wal.seal(stream);
+                    if (damage.isBeingReplaced(segment)) {
+                        damage.forget(segment);
+                    }
                     writers.remove(segment);
                     return null;
                 });
@@ -135,14 +204,20 @@ public final class ReplicaStore {
         return onWorker(
                 () -> {
                     writers.remove(segment);
-                    if (wal.exists(streamOf(segment))) {
-                        wal.delete(streamOf(segment));
-                    }
+                    deleteStream(segment);
+                    damage.forget(segment);
                     return null;
                 });
     }
 
+    private void deleteStream(StoredSegment segment) {
+        if (wal.exists(streamOf(segment))) {
+            wal.delete(streamOf(segment));
+        }
+    }
+
     void forget(StoredTopic topic) {
+        damage.forget(topic);
         writers.keySet().removeIf(segment -> segment.topic().equals(topic));
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
 final class ReplicaWriter {
 
     private static final int AT_ONCE_ENTRIES_MAX = 16;
+    private static final int COMPARED_BYTES = 256 << 10;
 
     private final String stream;
     private final Wal wal;
@@ -49,7 +51,8 @@ final class ReplicaWriter {
      *
      * @param appendedAt the time that the leader's log has for them
      * @return how many entries of the segment are stored as the fsync policy promises, the last of
-     *     these included if there was no gap; fails if the segment is fenced
+     *     these included if there was no gap; fails if the segment is fenced, or has other bytes at
+     *     one of these offsets
      */
     CompletionStage<Long> store(long offset, List<ByteBuffer> entries, Instant appendedAt) {
         CompletionStage<Long> stored = storeAtOnce(offset, entries, appendedAt);
@@ -58,6 +61,7 @@ final class ReplicaWriter {
                 : inTurn(
                         () -> {
                             requireNotFenced();
+                            requireSame(offset, entries);
                             return append(offset, entries, appendedAt);
                         });
     }
@@ -105,6 +109,20 @@ final class ReplicaWriter {
                 });
     }
 
+    /** Runs work that deletes the stream, after the writes before it; the segment stays fenced. */
+    CompletionStage<Void> clear(Runnable delete) {
+        return fence().exceptionally(unwritable -> 0L)
+                .thenCompose(
+                        count ->
+                                inTurn(
+                                        () -> {
+                                            delete.run();
+                                            next = -1;
+                                            lastWrite = null;
+                                            return CompletableFuture.<Void>completedStage(null);
+                                        }));
+    }
+
     /** Moves the shared cursor in the name of the segment's leader, unless that is fenced. */
     CompletionStage<Void> moveCursor(Supplier<CompletionStage<Void>> move) {
         return inTurn(
@@ -117,7 +135,30 @@ final class ReplicaWriter {
 
     private void requireNotFenced() {
         if (isFenced) {
-            throw new FencedException(stream);
+            throw new SegmentStateException(stream + " takes nothing more from its leader");
+        }
+    }
+
+    /**
+     * Compares resent entries with those in the log. They differ only if two runs of a node have
+     * written the same segment, so a difference also fences it. Entries that are not readable yet
+     * came from the same leader a moment ago.
+     */
+    private void requireSame(long offset, List<ByteBuffer> entries) {
+        long readableEnd =
+                offset < end() ? Math.min(wal.endOffset(stream), offset + entries.size()) : 0;
+        long at = offset;
+        while (at < readableEnd) {
+            for (Entry stored : wal.readAt(stream, at, COMPARED_BYTES)) {
+                if (at < readableEnd
+                        && !stored.payload().equals(entries.get((int) (at - offset)))) {
+                    isFenced = true;
+                    throw new SegmentStateException(
+                            "%s already has a different entry at offset %d; its leader may be running on an old copy of its directory"
+                                    .formatted(stream, at));
+                }
+                at++;
+            }
         }
     }
 
@@ -190,15 +231,6 @@ final class ReplicaWriter {
         }
         if (!queue.isEmpty()) {
             schedule();
-        }
-    }
-
-    /** The segment was taken from the leader that sent these entries. */
-    static final class FencedException extends IllegalStateException {
-        private static final long serialVersionUID = 1L;
-
-        FencedException(String stream) {
-            super(stream + " takes nothing more from its leader");
         }
     }
 }

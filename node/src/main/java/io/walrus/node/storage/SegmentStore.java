@@ -7,9 +7,11 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.time.Instant;
@@ -46,8 +48,13 @@ public final class SegmentStore {
 
     private final StorageOptions options;
     private final WriteGate gate;
+
+    /** The same gate, without counting refusals as fenced writes. */
+    private final WriteGate lease;
+
     private final Consumer<StoredSegment> whenFull;
     private final StorageObserver observer;
+    private final Scheduler scheduler;
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
     private final Map<StoredTopic, CursorLog> cursors = new ConcurrentHashMap<>();
 
@@ -72,8 +79,10 @@ public final class SegmentStore {
             StorageOptions options,
             WriteGate gate,
             Consumer<StoredSegment> whenFull,
-            StorageObserver observer) {
+            StorageObserver observer,
+            Scheduler scheduler) {
         this.options = options;
+        this.scheduler = scheduler;
         this.gate =
                 new WriteGate() {
                     @Override
@@ -86,6 +95,7 @@ public final class SegmentStore {
                         return gate.isLate(segment, epoch);
                     }
                 };
+        this.lease = gate;
         this.whenFull = whenFull;
         this.observer = observer;
     }
@@ -113,12 +123,6 @@ public final class SegmentStore {
         whenDamaged = listener;
     }
 
-    private void tellIfDamaged(StoredSegment segment, Throwable failure) {
-        if (StorageFailures.isDamage(failure)) {
-            whenDamaged.accept(segment);
-        }
-    }
-
     /**
      * Sets who knows the final counts of sealed segments. A replica may have more entries than
      * that, which nobody may read: their writers were told that they are not stored.
@@ -127,11 +131,15 @@ public final class SegmentStore {
         agreedCount = counts;
     }
 
-    /** Opens the log engine and recovers it; blocks for as long as that takes. */
-    void open(Executor workers) {
+    /**
+     * Opens the log engine and recovers it; blocks for as long as that takes.
+     *
+     * @param engine opens a log with the given options, as {@link Wal#open} does
+     */
+    public void open(Executor workers, Function<WalOptions, Wal> engine) {
         this.workers = workers;
         this.wal =
-                Wal.open(
+                engine.apply(
                         WalOptions.in(options.dir())
                                 .fsync(options.fsync())
                                 .backend(options.backend())
@@ -141,7 +149,9 @@ public final class SegmentStore {
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
         this.finder = new EntryFinder(wal, workers);
         this.sizes = new SegmentSizes(wal);
-        this.replicas = new ReplicaStore(wal, workers, this::cursorLog, this::tellIfDamaged);
+        this.replicas =
+                new ReplicaStore(
+                        wal, workers, this::cursorLog, segment -> whenDamaged.accept(segment));
     }
 
     private LongConsumer writtenBytes(Executor workers) {
@@ -191,15 +201,22 @@ public final class SegmentStore {
         return held;
     }
 
-    /** How much is here of the segments that a topic keeps; those that are not held are missing. */
+    /**
+     * How much is here of the segments that a topic keeps; those without a whole copy here are left
+     * out.
+     */
     public CompletionStage<Map<Integer, SegmentSize>> sizes(TopicMetadata topic) {
         return onWorker(
                 () -> {
                     var held = new HashMap<Integer, SegmentSize>();
                     for (SegmentMetadata known : topic.segments()) {
                         StoredSegment segment = StoredSegment.of(topic, known.number());
-                        sizes.of(segment, readableCount(segment))
-                                .ifPresent(size -> held.put(known.number(), size));
+                        long readable = readableCount(segment);
+                        if (readable == known.count().orElse(readable)
+                                && !replicas.isDamaged(segment)) {
+                            sizes.of(segment, readable)
+                                    .ifPresent(size -> held.put(known.number(), size));
+                        }
                     }
                     return held;
                 });
@@ -273,6 +290,7 @@ public final class SegmentStore {
                 feed,
                 options,
                 workers,
+                scheduler,
                 () -> whenFull.accept(segment),
                 () -> whenAcked.accept(segment.topic()));
     }
@@ -314,7 +332,7 @@ public final class SegmentStore {
             Consumer<AppendOutcome> whenDone) {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
-            return writer.offer(new QueuedAppend(request, pipeline, whenDone, observer));
+            return writer.offer(new QueuedAppend(request, pipeline, whenDone, observer, scheduler));
         }
         pipeline.abort();
         return () ->
@@ -348,6 +366,25 @@ public final class SegmentStore {
     }
 
     /**
+     * Stops the segment's writer, if it has one here. Its appends in flight get their outcome
+     * later.
+     */
+    public void stopWriting(StoredSegment segment) {
+        SegmentWriter writer = writers.get(segment);
+        if (writer != null) {
+            writer.stop();
+        }
+    }
+
+    /**
+     * Whether no entry can have been acknowledged after the end of this segment as it is here: this
+     * node holds its lease, and has not begun to hand it over. Ask after reading the end.
+     */
+    public boolean isTopicEnd(StoredSegment segment, long epoch) {
+        return !isStopped(segment) && lease.mayWrite(segment.id(), epoch);
+    }
+
+    /**
      * Has this replica of a segment take nothing more from the segment's leader, which may be this
      * node; completes with its number of entries.
      */
@@ -376,13 +413,31 @@ public final class SegmentStore {
      */
     public long readableCount(StoredSegment segment) {
         SegmentWriter writer = writers.get(segment);
-        if (writer != null) {
+        if (writer != null && !writer.isStopped()) {
             return writer.ackedCount();
         }
-        String stream = streamOf(segment);
-        return wal.exists(stream)
-                ? Math.min(wal.endOffset(stream), agreedCount.apply(segment).orElse(Long.MAX_VALUE))
-                : 0;
+        long unsealed = writer == null ? Long.MAX_VALUE : writer.ackedCount();
+        return Math.min(replicas.count(segment), agreedCount.apply(segment).orElse(unsealed));
+    }
+
+    /**
+     * The readable entries, for an answer that depends on where the segment ends. A copy with fewer
+     * entries than the sealed count is damaged, and must not pass for a shorter segment.
+     */
+    private long wholeCount(StoredSegment segment) {
+        OptionalLong agreed = agreedCount.apply(segment);
+        if (agreed.isEmpty()) {
+            return readableCount(segment);
+        }
+        long count = replicas.count(segment);
+        if (count < agreed.getAsLong()) {
+            whenDamaged.accept(segment);
+            throw new WalException(
+                    WalException.Kind.DAMAGED,
+                    "expected %d entries in %s, found %d on this node"
+                            .formatted(agreed.getAsLong(), segment, count));
+        }
+        return agreed.getAsLong();
     }
 
     /** The numbers of readable entries of the segments that are open here. */
@@ -419,14 +474,22 @@ public final class SegmentStore {
                         && writer.isReadAtOnce(
                                 offset, Math.min(writer.ackedCount() - offset, entriesMax));
         return CompletableFuture.supplyAsync(
-                        () -> readNow(segment, offset, entriesMax, bytesMax, isTimed),
-                        isAtOnce ? Runnable::run : workers)
-                .whenComplete((entries, failure) -> tellIfDamaged(segment, failure));
+                () -> readNow(segment, offset, entriesMax, bytesMax, isTimed),
+                isAtOnce ? Runnable::run : workers);
     }
 
     /** When an acked entry was appended, in milliseconds since 1970; fails if there is none. */
     public CompletionStage<Long> timeOf(StoredSegment segment, long offset) {
-        return readTimed(segment, offset, 1, 1).thenApply(entries -> entries.get(0).getLong(0));
+        return readTimed(segment, offset, 1, 1)
+                .thenApply(
+                        entries -> {
+                            if (entries.isEmpty()) {
+                                throw new SegmentStateException(
+                                        "%s has no entry at offset %d on this node"
+                                                .formatted(segment, offset));
+                            }
+                            return entries.get(0).getLong(0);
+                        });
     }
 
     /**
@@ -436,7 +499,7 @@ public final class SegmentStore {
     public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
         return onWorker(
                 () -> {
-                    long readable = readableCount(segment);
+                    long readable = wholeCount(segment);
                     if (readable == 0) {
                         return 0L;
                     }
@@ -449,12 +512,13 @@ public final class SegmentStore {
 
     private List<Buffer> readNow(
             StoredSegment segment, long offset, int entriesMax, int bytesMax, boolean isTimed) {
-        long readable = Math.min(readableCount(segment) - offset, entriesMax);
+        long end = readableCount(segment);
+        long readable = Math.min((offset < end ? end : wholeCount(segment)) - offset, entriesMax);
         if (readable <= 0) {
             return List.of();
         }
         var collector = new PayloadCollector((int) readable, bytesMax, isTimed);
-        wal.visit(streamOf(segment), offset, collector);
+        replicas.read(segment, offset, () -> wal.visit(streamOf(segment), offset, collector));
         return collector.payloads();
     }
 
@@ -468,7 +532,7 @@ public final class SegmentStore {
         return finder.find(streamOf(segment), mark)
                 .thenApply(
                         offset ->
-                                offset.orElse(0) < readableCount(segment)
+                                offset.orElse(Long.MAX_VALUE) < wholeCount(segment)
                                         ? offset
                                         : OptionalLong.empty());
     }

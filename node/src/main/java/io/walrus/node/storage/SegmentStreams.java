@@ -18,6 +18,8 @@ final class SegmentStreams {
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
 
+    private static final String MARKER_PREFIX = "r.";
+
     private SegmentStreams() {}
 
     static String streamOf(StoredSegment segment) {
@@ -27,6 +29,18 @@ final class SegmentStreams {
 
     static String cursorStreamOf(StoredTopic topic) {
         return CURSOR_PREFIX + topic.name() + "." + topic.id();
+    }
+
+    /** The name of the empty stream that exists while a damaged copy is being replaced. */
+    static String markerOf(StoredSegment segment) {
+        return MARKER_PREFIX + streamOf(segment).substring(2);
+    }
+
+    /** The segment whose marker that stream is. */
+    static Optional<StoredSegment> replacedBy(String stream) {
+        return stream.startsWith(MARKER_PREFIX)
+                ? segmentOf("e." + stream.substring(2))
+                : Optional.empty();
     }
 
     static Optional<StoredSegment> segmentOf(String stream) {

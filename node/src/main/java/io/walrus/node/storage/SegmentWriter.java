@@ -3,6 +3,8 @@ package io.walrus.node.storage;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -12,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -33,7 +34,7 @@ final class SegmentWriter {
     private static final int READ_AT_ONCE_BYTES_MAX = 64 << 10;
 
     /** A lease that is late for two seconds is lost. */
-    private static final int LEASE_POLLS_MAX = 200;
+    private static final int LEASE_WAIT_MILLIS_MAX = 2_000;
 
     private static final int LEASE_POLL_MILLIS = 10;
 
@@ -46,6 +47,8 @@ final class SegmentWriter {
     private final ReplicaFeed feed;
     private final StorageOptions options;
     private final Executor workers;
+    private final Scheduler scheduler;
+    private final Retry leasePoll;
     private final Runnable whenFull;
     private final Runnable whenAcked;
     private final Listeners listeners;
@@ -88,6 +91,7 @@ final class SegmentWriter {
             ReplicaFeed feed,
             StorageOptions options,
             Executor workers,
+            Scheduler scheduler,
             Runnable whenFull,
             Runnable whenAcked) {
         this.segment = segment;
@@ -100,6 +104,8 @@ final class SegmentWriter {
         this.feed = feed;
         this.options = options;
         this.workers = workers;
+        this.scheduler = scheduler;
+        this.leasePoll = Retry.every(scheduler, LEASE_POLL_MILLIS);
         this.whenFull = whenFull;
         this.whenAcked = whenAcked;
         this.listeners = new Listeners(segment);
@@ -124,7 +130,7 @@ final class SegmentWriter {
     boolean isReadAtOnce(long offset, long count) {
         long averageBytes = writtenBytes.get() / Math.max(1, written.get());
         return count * averageBytes <= READ_AT_ONCE_BYTES_MAX
-                && warmTail.isWarm(offset, System.nanoTime());
+                && warmTail.isWarm(offset, scheduler.nanoTime());
     }
 
     /** What it knows of its producers' entries; complete once the writer has stopped. */
@@ -396,7 +402,7 @@ final class SegmentWriter {
         long end = result.firstOffset() + write.size();
         quorum.ownDurable(end);
         return quorum.reached(end)
-                .thenCompose(reached -> untilLeaseIsClear(end, LEASE_POLLS_MAX))
+                .thenCompose(reached -> untilLeaseIsClear(end))
                 .thenRun(() -> acknowledge(write, result.firstOffset()));
     }
 
@@ -405,15 +411,10 @@ final class SegmentWriter {
      * away, so that all entries stay. Until that is clear they are neither acknowledged nor given
      * up.
      */
-    private CompletionStage<Void> untilLeaseIsClear(long end, int polls) {
-        if (polls == 0 || quorum.isSealedBehind(end) || !gate.isLate(segment.id(), epoch)) {
-            return CompletableFuture.completedStage(null);
-        }
-        return CompletableFuture.supplyAsync(
-                        () -> untilLeaseIsClear(end, polls - 1),
-                        CompletableFuture.delayedExecutor(
-                                LEASE_POLL_MILLIS, TimeUnit.MILLISECONDS, workers))
-                .thenCompose(next -> next);
+    private CompletionStage<Void> untilLeaseIsClear(long end) {
+        return leasePoll.await(
+                () -> quorum.isSealedBehind(end) || !gate.isLate(segment.id(), epoch),
+                LEASE_WAIT_MILLIS_MAX);
     }
 
     /** Failures of listeners do not get here, so no append of the batch has an outcome yet. */
@@ -431,7 +432,7 @@ final class SegmentWriter {
     private CompletionStage<Long> append(WriteBatch write, boolean mayWait) {
         try {
             List<ByteBuffer> entries = write.entries();
-            Instant now = Instant.now();
+            Instant now = Instant.ofEpochMilli(scheduler.currentTimeMillis());
             CompletionStage<Long> stored =
                     mayWait
                             ? wal.appendBatchAsync(stream, entries, now)
@@ -467,7 +468,7 @@ final class SegmentWriter {
             write.fail(new Unknown("the lease ran out between the write and its ack"), listeners);
             return;
         }
-        warmTail.written(firstOffset, System.nanoTime());
+        warmTail.written(firstOffset, scheduler.nanoTime());
         acked.accumulateAndGet(firstOffset + write.size(), Math::max);
         write.succeed(firstOffset, listeners);
         listeners.call(whenAcked);

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
+import io.walrus.wal.Wal;
 
 /**
  * Opens and closes the segment store on a worker thread and lends it a worker pool.
@@ -27,7 +28,7 @@ public final class StorageVerticle extends VerticleBase {
     public Future<?> start() {
         pool = vertx.createSharedWorkerExecutor(poolName, workers);
         try {
-            store.open(this::execute);
+            store.open(this::execute, Wal::open);
         } catch (RuntimeException refused) {
             pool.close();
             return Future.failedFuture(refused);

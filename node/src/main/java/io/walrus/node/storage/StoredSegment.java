@@ -4,7 +4,9 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.Stalls;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * A segment of one life of a topic.
@@ -39,6 +41,11 @@ public record StoredSegment(StoredTopic topic, int number) {
         return knownIn(view).filter(known -> known.isAt(nodeId, storeId)).isPresent();
     }
 
+    /** Reports work on this segment to the node's record of stalls; see {@link Stalls#track}. */
+    public Stalls.Work track(Stalls stalls, Stalls.Kind kind, BooleanSupplier isNeeded) {
+        return stalls.track(kind, topic.name(), topic.id(), number, isNeeded);
+    }
+
     /** What the metadata calls it. */
     public SegmentId id() {
         return new SegmentId(topic.name(), number);
@@ -46,6 +53,6 @@ public record StoredSegment(StoredTopic topic, int number) {
 
     @Override
     public String toString() {
-        return id().toString();
+        return "segment " + number + " of " + topic;
     }
 }

@@ -116,14 +116,14 @@ class SharedCursorTest {
         atLeastOnce = true;
         get(2);
         source.storing = new CompletableFuture<>();
-        CompletionStage<Void> frozen = cursor.freeze();
+        CompletionStage<Void> frozen = cursor.freeze(1);
         get();
         assertThat(frozen.toCompletableFuture()).isNotDone();
         source.storing.complete(null);
         assertThat(frozen.toCompletableFuture()).isDone();
         assertThat(source.stored).isEqualTo(new CursorPosition(1, 2));
         assertThat(got).containsExactly("e0", "e1");
-        cursor.thaw();
+        cursor.thaw(1);
         assertThat(got).containsExactly("e0", "e1", "e2");
     }
 
@@ -196,7 +196,7 @@ class SharedCursorTest {
                                 .toCompletableFuture())
                 .isCompletedExceptionally();
         get();
-        cursor.freeze();
+        cursor.freeze(1);
         var begun = new ArrayList<String>();
         CompletionStage<String> moved =
                 cursor.move(
@@ -210,7 +210,7 @@ class SharedCursorTest {
                 .withCauseInstanceOf(RefusedException.class)
                 .withMessageContaining("stands still");
         assertThat(begun).isEmpty();
-        cursor.thaw();
+        cursor.thaw(1);
         get();
         assertThat(got).containsExactly("e0", "e1", "e2");
     }
@@ -228,7 +228,7 @@ class SharedCursorTest {
                                         while (one == null) {
                                             one = handed.getAndSet(null);
                                         }
-                                        one.thaw();
+                                        one.thaw(1);
                                     }
                                 });
         for (int race = 0; race < RACES; race++) {
@@ -259,14 +259,14 @@ class SharedCursorTest {
     void concurrentReadersShareOneCursorMove() {
         var sizes = new ArrayList<Integer>();
         SharedCursor.Reader counts = (entries, failure) -> sizes.add(entries.size());
-        cursor.freeze();
+        cursor.freeze(1);
         get();
         cursor.read(SharedCursor.Read.many(3, 4 << 20, counts));
         get();
         cursor.read(SharedCursor.Read.many(9, 4 << 20, counts));
         cursor.read(SharedCursor.Read.many(9, 4 << 20, counts));
         source.storing = new CompletableFuture<>();
-        cursor.thaw();
+        cursor.thaw(1);
         assertThat(source.asked).isEqualTo(new CursorPosition(1, 10));
         source.storing.complete(null);
         assertThat(got).containsExactly("e0", "e4");
@@ -276,14 +276,14 @@ class SharedCursorTest {
     @Test
     void cancelledReaderTakesNoEntry() {
         var leaving = new Leaving();
-        cursor.freeze();
+        cursor.freeze(1);
         get();
         cursor.read(SharedCursor.Read.one(leaving));
         get();
         cursor.read(SharedCursor.Read.many(5, 1_000, leaving));
         get();
         source.reading = new CompletableFuture<>();
-        cursor.thaw();
+        cursor.thaw(1);
         leaving.isConnected = false;
         source.reading.complete(null);
         assertThat(got).containsExactly("e0", "e1", "e2");

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.Stalls;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.time.Duration;
@@ -21,6 +22,8 @@ import java.util.concurrent.CompletionStage;
 
 /** A node that serves, with knobs. */
 final class FakeNodeStatus implements NodeStatus {
+
+    List<Stalls.Stall> stalls = List.of();
 
     boolean serving = true;
     boolean logFailed;
@@ -68,6 +71,11 @@ final class FakeNodeStatus implements NodeStatus {
     @Override
     public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
         return lagging;
+    }
+
+    @Override
+    public List<Stalls.Stall> stalls() {
+        return stalls;
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
@@ -49,11 +50,17 @@ class PeerLinksTest {
     private final List<NetSocket> gone = new CopyOnWriteArrayList<>();
 
     private final PeerLinks links =
-            new PeerLinks(vertx, new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null));
+            new PeerLinks(
+                    vertx,
+                    new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                    new SystemScheduler("test-timer"));
 
     /** Its patience is soon at an end. */
     private final PeerLinks hasty =
-            new PeerLinks(vertx, new PeerOptions("peer", 1, 400, 30_000, 1 << 20, () -> null));
+            new PeerLinks(
+                    vertx,
+                    new PeerOptions("peer", 1, 400, 30_000, 1 << 20, () -> null),
+                    new SystemScheduler("test-timer"));
 
     private final List<Runnable> heldBack = new CopyOnWriteArrayList<>();
     private volatile boolean holdsBack;

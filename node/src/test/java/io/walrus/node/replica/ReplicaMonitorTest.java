@@ -18,6 +18,9 @@ import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -26,7 +29,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,7 @@ final class ReplicaMonitorTest {
     private final Vertx vertx = Vertx.vertx();
     private final FakeMetadata metadata = new FakeMetadata();
     private Set<Integer> live = Set.of(1, 2, 3);
-    private volatile long nowNanos;
+    private final ManualScheduler scheduler = new ManualScheduler();
     private ServerSocket silent;
     private OpenStore open;
     private Replication replication;
@@ -51,13 +53,30 @@ final class ReplicaMonitorTest {
         open = OpenStore.in(dir, Runnable::run);
         var peers =
                 new PeerLinks(
-                        vertx, new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null));
+                        vertx,
+                        new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                        new SystemScheduler("test-timer"));
         replication =
-                new Replication(SELF, metadata, open.store(), peers, () -> live, () -> nowNanos);
-        var rollover = new Rollover(SELF, metadata, open.store(), null, replication, () -> live);
+                new Replication(
+                        SELF,
+                        metadata,
+                        open.store(),
+                        peers,
+                        () -> live,
+                        scheduler,
+                        new Stalls(scheduler));
+        var rollover =
+                new Rollover(
+                        SELF,
+                        metadata,
+                        open.store(),
+                        null,
+                        replication,
+                        () -> live,
+                        new Stalls(new SystemScheduler("test-timer")));
         monitor =
                 new ReplicaMonitor(
-                        SELF, metadata, replication, rollover, () -> live, () -> nowNanos);
+                        SELF, metadata, replication, rollover, () -> live, scheduler::nanoTime);
     }
 
     @AfterEach
@@ -121,7 +140,7 @@ final class ReplicaMonitorTest {
     void pauseOfTheLeaderDoesNotCountAgainstItsFollower() {
         write(lead(1, 2));
 
-        nowNanos += TimeUnit.MINUTES.toNanos(1);
+        scheduler.advance(60_000);
         tickFor(1);
 
         assertThat(metadata.proposed()).isEmpty();
@@ -148,7 +167,7 @@ final class ReplicaMonitorTest {
 
     private void tickFor(int seconds) {
         for (int tick = 0; tick < 10 * seconds; tick++) {
-            nowNanos += TimeUnit.MILLISECONDS.toNanos(100);
+            scheduler.advance(100);
             monitor.tick();
         }
     }

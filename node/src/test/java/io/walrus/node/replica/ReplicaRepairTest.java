@@ -12,6 +12,8 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -71,17 +73,26 @@ final class ReplicaRepairTest {
 
     private void repairUntilHeld(int number, Predicate<Command.Raw> isDamaged) {
         ReplicaLinks.Sender source =
-                (node, raw) -> Future.succeededFuture(answer((Command.Raw) raw, isDamaged));
+                (node, raw) ->
+                        Future.succeededFuture(answer((Command.Raw) raw.unpinned(), isDamaged));
         try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
             var copier =
-                    new SegmentCopier(open.store(), new ReplicaLinks(1, metadata, source, source));
+                    new SegmentCopier(
+                            open.store(),
+                            new ReplicaLinks(
+                                    1,
+                                    metadata,
+                                    new SystemScheduler("test-timer"),
+                                    source,
+                                    source));
             new ReplicaRepair(
                             new LeaseHolder(1, "s1", 1),
                             metadata,
                             open.store(),
                             copier,
                             () -> Set.of(1, 2),
-                            () -> 0)
+                            () -> 0,
+                            new Stalls(new SystemScheduler("test-timer")))
                     .monitor();
             Awaitility.await().until(() -> isHeld(number));
         }

@@ -2,6 +2,7 @@ package io.walrus.node.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
@@ -16,6 +17,8 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
@@ -51,6 +54,7 @@ final class ReplicaRequestsTest {
     /** What waits for a storage worker; the test decides which task a worker takes first. */
     private final Deque<Runnable> work = new ArrayDeque<>();
 
+    private final ManualScheduler scheduler = new ManualScheduler();
     private final List<Reply> replies = new ArrayList<>();
     private OpenStore open;
     private ReplicaStore replicas;
@@ -73,9 +77,10 @@ final class ReplicaRequestsTest {
                         new SegmentId(TOPIC, 1), known().epoch(), Optional.of(placement)));
         open = OpenStore.in(dir, work::add);
         replicas = open.store().replicas();
-        var links = new ReplicaLinks(SELF.nodeId(), metadata, null);
+        ReplicaLinks.Sender unreachable = (node, request) -> Future.failedFuture("unreachable");
+        var links = new ReplicaLinks(SELF.nodeId(), metadata, scheduler, unreachable, unreachable);
         copier = new SegmentCopier(open.store(), links);
-        requests = new ReplicaRequests(SELF, metadata, open.store(), copier);
+        requests = new ReplicaRequests(SELF, metadata, open.store(), copier, scheduler);
     }
 
     @AfterEach
@@ -186,7 +191,8 @@ final class ReplicaRequestsTest {
                         open.store(),
                         copier,
                         () -> Set.of(1, 2, 3),
-                        System::nanoTime)
+                        System::nanoTime,
+                        new Stalls(scheduler))
                 .monitor();
         finishNewestFirst();
     }

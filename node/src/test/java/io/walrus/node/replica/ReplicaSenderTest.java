@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,15 +25,19 @@ final class ReplicaSenderTest {
     private final List<Buffer> log = new ArrayList<>();
     private final List<Buffer> replica = new ArrayList<>();
     private final Deque<Runnable> network = new ArrayDeque<>();
-    private final Deque<Runnable> timers = new ArrayDeque<>();
+    private final ManualScheduler scheduler = new ManualScheduler();
     private long told;
-    private long now;
+
     private boolean isDown;
     private Random loss = new Random(0);
     private double lossRate;
 
     private final ReplicaSender sender =
-            new ReplicaSender(new Wire(), count -> told = Math.max(told, count), () -> now);
+            new ReplicaSender(
+                    new Wire(),
+                    count -> told = Math.max(told, count),
+                    scheduler,
+                    new FailureLog(() -> "sending"));
 
     @Test
     void entriesGoOutAsTheyAreWritten() {
@@ -50,8 +56,8 @@ final class ReplicaSenderTest {
         write(3);
         deliver();
         write(4);
-        now = 7;
-        assertThat(sender.silentNanos()).isEqualTo(7);
+        scheduler.advance(7);
+        assertThat(sender.silentNanos()).isEqualTo(7_000_000);
         isDown = false;
         settle();
         assertThat(replica).isEqualTo(log);
@@ -64,7 +70,7 @@ final class ReplicaSenderTest {
         write(1);
         assertThat(sender.isLagging()).isFalse();
 
-        now = 3_000_000_000L;
+        scheduler.advance(3_000);
         assertThat(sender.isLagging()).isTrue();
         network.poll().run();
         assertThat(sender.isLagging()).as("after some progress").isTrue();
@@ -76,7 +82,7 @@ final class ReplicaSenderTest {
     void replicaThatIsAlwaysOneWriteBehindDoesNotLag() {
         write(1);
         for (int i = 0; i < 100; i++) {
-            now += 100_000_000;
+            scheduler.advance(100);
             write(1);
             network.poll().run();
             assertThat(sender.isLagging()).isFalse();
@@ -106,8 +112,8 @@ final class ReplicaSenderTest {
             while (!network.isEmpty() && loss.nextInt(3) > 0) {
                 network.poll().run();
             }
-            if (!timers.isEmpty() && loss.nextInt(4) == 0) {
-                timers.poll().run();
+            if (loss.nextInt(4) == 0) {
+                scheduler.advance(500);
             }
         }
         lossRate = 0;
@@ -133,11 +139,9 @@ final class ReplicaSenderTest {
     }
 
     private void settle() {
-        for (int i = 0; i < 1_000 && !(network.isEmpty() && timers.isEmpty()); i++) {
+        for (int i = 0; i < 1_000 && !(network.isEmpty() && scheduler.isIdle()); i++) {
             deliver();
-            if (!timers.isEmpty()) {
-                timers.poll().run();
-            }
+            scheduler.advance(500);
         }
     }
 
@@ -172,11 +176,6 @@ final class ReplicaSenderTest {
         public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
             int to = (int) Math.min(log.size(), offset + 10);
             return CompletableFuture.completedStage(List.copyOf(log.subList((int) offset, to)));
-        }
-
-        @Override
-        public void later(long millis, Runnable work) {
-            timers.add(work);
         }
     }
 }

@@ -13,6 +13,8 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Stalls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -40,7 +42,14 @@ final class ReplicationTest {
         metadata.apply(new MetadataCommand.CreateTopic("events", placement));
         try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
             var replication =
-                    new Replication(SELF, metadata, open.store(), null, () -> Set.of(1), () -> 0);
+                    new Replication(
+                            SELF,
+                            metadata,
+                            open.store(),
+                            null,
+                            () -> Set.of(1),
+                            new ManualScheduler(),
+                            new Stalls(new ManualScheduler()));
             TopicMetadata topic = metadata.view().topic("events").orElseThrow();
             StoredSegment segment = StoredSegment.of(topic, 1);
             assertThat(move(replication, segment)).isCompletedExceptionally();

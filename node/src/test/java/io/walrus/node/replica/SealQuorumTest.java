@@ -7,12 +7,14 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
 import io.walrus.node.segment.FakeMetadata;
-import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 /** A segment is sealed although one of its two replicas cannot store it. */
@@ -28,22 +30,25 @@ final class SealQuorumTest {
         Reply full = new Reply.Err(ErrorCode.STORAGE_FULL, "no space");
         ReplicaLinks.Sender others =
                 (node, copy) -> Future.succeededFuture(node.id() == 2 ? full : Reply.ok());
-        var links = new ReplicaLinks(1, metadata, others, others);
+        metadata.apply(
+                new MetadataCommand.CreateTopic(
+                        "events", new MetadataCommand.Placement(1, List.of(1, 2))));
+        StoredSegment segment = StoredSegment.of(metadata.view().topic("events").orElseThrow(), 1);
+        var scheduler = new ManualScheduler();
+        var links = new ReplicaLinks(1, metadata, scheduler, others, others);
         links.answerHere((copy, answer) -> answer.accept(Reply.ok()));
         Set<Integer> live = Set.of(1, 2, 3);
         List<Replica> targets = SealTargets.of(metadata.view(), List.of(1, 2), live, 2);
         List<Replica> spares = SealTargets.spares(metadata.view(), targets, live);
 
-        assertThat(
-                        SealQuorum.of(
-                                links,
-                                new StoredTopic("events", 1).segment(1),
-                                5,
-                                1,
-                                targets,
-                                spares,
-                                2))
-                .succeedsWithin(Duration.ofMinutes(1))
-                .isEqualTo(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
+        Stalls.Work work = segment.track(new Stalls(scheduler), Stalls.Kind.SEAL, () -> true);
+
+        CompletionStage<List<Replica>> holders =
+                SealQuorum.of(
+                        links, segment, 5, 1, new SealQuorum.Targets(targets, spares, 2), work);
+        scheduler.advance(3_000);
+
+        assertThat(holders)
+                .isCompletedWithValue(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
     }
 }

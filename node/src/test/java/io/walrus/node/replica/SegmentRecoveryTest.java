@@ -14,7 +14,7 @@ final class SegmentRecoveryTest {
     @Test
     void longestLogCountsAndTheFurthestCursor() {
         SegmentRecovery found =
-                SegmentRecovery.from(List.of(answer(1, 7, false, 5), answer(2, 9, false, 3)));
+                SegmentRecovery.from(List.of(answer(1, 7, false, 5), answer(2, 9, false, 3)), 2);
         assertThat(found.count()).isEqualTo(9);
         assertThat(found.source().node()).isEqualTo(2);
         assertThat(found.cursor()).isEqualTo(new CursorPosition(1, 5));
@@ -28,7 +28,8 @@ final class SegmentRecoveryTest {
                         List.of(
                                 answer(1, 9, false, 0),
                                 answer(2, 7, true, 0),
-                                answer(3, 7, true, 0)));
+                                answer(3, 7, true, 0)),
+                        2);
         assertThat(found.count()).isEqualTo(7);
     }
 
@@ -40,7 +41,8 @@ final class SegmentRecoveryTest {
                         List.of(
                                 answer(1, 9, true, 0),
                                 answer(2, 9, true, 0),
-                                answer(3, 7, true, 0)));
+                                answer(3, 7, true, 0)),
+                        2);
         assertThat(found.count()).isEqualTo(7);
     }
 

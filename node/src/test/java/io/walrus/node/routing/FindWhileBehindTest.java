@@ -8,6 +8,7 @@ import io.walrus.node.append.AppendResult;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
@@ -43,7 +44,7 @@ class FindWhileBehindTest {
             assertThat(ask(node, 0)).isInstanceOf(Reply.Err.class);
 
             node.metadata.way(FakeMetadata.Way.VIEW_LATE);
-            node.router.rollOver(FIRST);
+            node.plane.rollOver(StoredSegment.find(node.metadata.view(), FIRST).orElseThrow());
             await().atMost(Duration.ofSeconds(60)).until(() -> !node.metadata.proposed().isEmpty());
 
             assertThat(ask(node, 0)).isEqualTo(new Reply.Place(1, 0));

@@ -70,7 +70,7 @@ class GroupPositionsTest {
         rollOver(4, 2);
         rollOver(0, 1);
         assertThat(node.metadata.apply(new ExpelNode(2, "store-2")).isApplied()).isTrue();
-        node.router.onChange(ViewChange.whole(node.metadata.view()));
+        node.maintenance.onChange(ViewChange.whole(node.metadata.view()));
         put('d');
 
         assertThat(take("audit")).hasSize(1);
@@ -119,7 +119,7 @@ class GroupPositionsTest {
         await().until(
                         () -> {
                             // A new topic is opened when the metadata is seen.
-                            node.router.onChange(ViewChange.whole(node.metadata.view()));
+                            node.maintenance.onChange(ViewChange.whole(node.metadata.view()));
                             return reply.get() != null;
                         });
         return reply.get();

@@ -60,10 +60,10 @@ class MonitorTest {
         List<ByteBuffer> full =
                 Collections.nCopies(OpenStore.SEGMENT_ENTRIES, ByteBuffer.allocate(1));
         router.append("events", AppendRequest.of(full), (count, settlement) -> {});
-        router.tick();
+        node.maintenance.tick();
         assertThat(metadata.view().segment(FIRST).orElseThrow().count()).isEmpty();
 
-        router.monitor();
+        node.maintenance.monitor();
 
         assertThat(metadata.view().segment(FIRST).orElseThrow().count())
                 .hasValue(OpenStore.SEGMENT_ENTRIES);
@@ -76,7 +76,7 @@ class MonitorTest {
                 "events",
                 AppendRequest.of(List.of(ByteBuffer.allocate(1))),
                 (count, settlement) -> {});
-        router.monitor();
+        node.maintenance.monitor();
         assertThat(metadata.view().topic("events").orElseThrow().segments()).hasSize(1);
     }
 
@@ -85,7 +85,7 @@ class MonitorTest {
         WeakReference<String> name = writtenUnderANameOfItsOwn();
         long id = metadata.view().topic("events").orElseThrow().id();
         metadata.apply(new DeleteTopic("events", id));
-        router.monitor();
+        node.maintenance.monitor();
         await().until(
                         () -> {
                             System.gc();
@@ -111,7 +111,7 @@ class MonitorTest {
         metadata.apply(new RemoveNode(2, "store-2"));
         assertThat(isGone.future().isComplete()).isFalse();
 
-        router.monitor();
+        node.maintenance.monitor();
 
         join(isGone.future());
     }

@@ -13,6 +13,8 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SystemScheduler;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -23,16 +25,21 @@ final class OneRouter implements AutoCloseable {
     final Vertx vertx = Vertx.vertx();
     final FakeMetadata metadata = new FakeMetadata();
     final PeerLinks links =
-            new PeerLinks(vertx, new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null));
+            new PeerLinks(
+                    vertx,
+                    new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                    new SystemScheduler("test-timer"));
     final Router router;
+    final DataPlane plane;
+    final Maintenance maintenance;
     private final OpenStore open;
 
     OneRouter(Path dir, int rpcMillis, LongSupplier clockNanos) {
         metadata.apply(new FoundCluster("cluster", 1, 1));
         metadata.apply(new RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "store-1", 1), ""));
         open = OpenStore.in(dir, Runnable::run);
-        router =
-                new Router(
+        plane =
+                new DataPlane(
                         new LeaseHolder(1, "store-1", 1),
                         metadata,
                         open.store(),
@@ -45,13 +52,35 @@ final class OneRouter implements AutoCloseable {
                                         .isPresent(),
                         new RoutingOptions(rpcMillis, 100, 10_000, 1_000, ReadRule.AT_MOST_ONCE),
                         () -> metadata.view().nodes().keySet(),
-                        clockNanos);
+                        withClock(clockNanos));
+        router = plane.router();
+        maintenance = plane.maintenance();
+    }
+
+    private static Scheduler withClock(LongSupplier clockNanos) {
+        var system = new SystemScheduler("test-timer");
+        return new Scheduler() {
+            @Override
+            public long nanoTime() {
+                return clockNanos.getAsLong();
+            }
+
+            @Override
+            public long currentTimeMillis() {
+                return system.currentTimeMillis();
+            }
+
+            @Override
+            public void schedule(long delayMillis, Runnable work) {
+                system.schedule(delayMillis, work);
+            }
+        };
     }
 
     /** Begins with a topic that is there already. */
     void startWith(String topic, int leader) {
         metadata.apply(new CreateTopic(topic, Placement.single(leader)));
-        router.start();
+        maintenance.start();
     }
 
     @Override

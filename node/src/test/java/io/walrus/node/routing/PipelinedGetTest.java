@@ -88,7 +88,8 @@ class PipelinedGetTest {
                         });
     }
 
-    private Reply replyTo(Request request) {
+    private Reply replyTo(Request sent) {
+        Request request = ((Command) sent).unpinned();
         seen.add(request);
         if (request instanceof Command.Auth) {
             return Reply.ok();
@@ -118,7 +119,7 @@ class PipelinedGetTest {
                 List.of(commands), () -> true, (reply, index) -> told.put(index, reply));
         await().until(
                         () -> {
-                            node.router.tick();
+                            node.maintenance.tick();
                             return told.size() == commands.length;
                         });
         return told.values().stream().map(PipelinedGetTest::text).toList();

@@ -46,7 +46,7 @@ class SkippedCursorTest {
         rollOver(4, 2);
         rollOver(0, 1);
         assertThat(node.metadata.apply(new ExpelNode(2, "store-2")).isApplied()).isTrue();
-        node.router.onChange(ViewChange.whole(node.metadata.view()));
+        node.maintenance.onChange(ViewChange.whole(node.metadata.view()));
     }
 
     @AfterEach

@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -20,7 +21,8 @@ import org.junit.jupiter.api.Test;
 class TopicChangesTest {
 
     private final FakeMetadata metadata = new FakeMetadata();
-    private final TopicChanges changes = new TopicChanges(metadata, this::live, 1_000);
+    private final TopicChanges changes =
+            new TopicChanges(metadata, this::live, 1_000, new SystemScheduler("test-timer"));
     private final List<Reply> replies = new ArrayList<>();
 
     @BeforeEach

@@ -71,8 +71,8 @@ class UnavailableCursorTest {
 
     private void theClusterAnswersAgain() {
         metadata.way(FakeMetadata.Way.GOOD);
-        router.tick();
-        router.onChange(ViewChange.whole(metadata.view()));
+        node.maintenance.tick();
+        node.maintenance.onChange(ViewChange.whole(metadata.view()));
     }
 
     @Test
@@ -84,10 +84,10 @@ class UnavailableCursorTest {
     @Test
     void aGetIsRefusedWhenItsTimeIsUp() {
         get(false);
-        router.tick();
+        node.maintenance.tick();
         assertThat(told).isEmpty();
         nowNanos += TimeUnit.MILLISECONDS.toNanos(RPC_MILLIS);
-        router.tick();
+        node.maintenance.tick();
         assertRefused(ErrorCode.NO_LEADER);
     }
 
@@ -105,12 +105,16 @@ class UnavailableCursorTest {
     }
 
     @Test
-    void aWaitForTheNextEntryEndsWithItsTime() {
+    void aWaitWhoseAnswerIsNotKnownIsRefusedAfterItsTime() {
         told.clear();
         ask(new Command.Wait("events", 0, 0, 10), false);
         nowNanos += TimeUnit.MILLISECONDS.toNanos(10);
-        router.tick();
-        assertThat(told).containsExactly(Reply.empty());
+        node.maintenance.tick();
+        assertThat(told).isEmpty();
+
+        nowNanos += TimeUnit.MILLISECONDS.toNanos(RPC_MILLIS + 3_000);
+        node.maintenance.tick();
+        assertRefused(ErrorCode.NO_LEADER);
     }
 
     @Test
@@ -124,7 +128,7 @@ class UnavailableCursorTest {
         ask(wait, false);
         assertRefused(ErrorCode.BUSY);
         isConnected.set(false);
-        router.tick();
+        node.maintenance.tick();
         told.clear();
         ask(wait, false);
         assertThat(told).isEmpty();
@@ -135,7 +139,7 @@ class UnavailableCursorTest {
         get(false);
         long id = metadata.view().topic("events").orElseThrow().id();
         metadata.apply(new DeleteTopic("events", id));
-        router.onChange(ViewChange.whole(metadata.view()));
+        node.maintenance.onChange(ViewChange.whole(metadata.view()));
         assertRefused(ErrorCode.NO_TOPIC);
     }
 }

@@ -17,6 +17,7 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,54 +65,61 @@ class ViewCostTest {
             var node = new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1);
             metadata.apply(new RegisterNode(node, ""));
         }
-        Router router = router(vertx, open);
-        router.start();
+        DataPlane plane = plane(vertx, open);
+        Maintenance maintenance = plane.maintenance();
+        maintenance.start();
         System.out.printf("%9s %16s %16s %16s%n", "topics", "one topic", "any topic", "tick");
         for (int topics : TOPICS) {
             for (int i = metadata.view().topics().size(); i < topics; i++) {
                 metadata.apply(new CreateTopic("topic-" + i, Placement.single(2)));
-                router.append("topic-" + i, ONE_ENTRY, (count, outcome) -> {});
+                plane.router().append("topic-" + i, ONE_ENTRY, (count, outcome) -> {});
             }
             System.out.printf(
                     "%,9d %13.1f us %13.1f us %13.1f us%n",
-                    topics, micros(router, true), micros(router, false), tickMicros(router));
+                    topics,
+                    micros(maintenance, true),
+                    micros(maintenance, false),
+                    tickMicros(maintenance));
         }
     }
 
-    private Router router(Vertx vertx, OpenStore open) {
-        return new Router(
+    private DataPlane plane(Vertx vertx, OpenStore open) {
+        return new DataPlane(
                 new LeaseHolder(1, "s1", 1),
                 metadata,
                 open.store(),
-                new PeerLinks(vertx, new PeerOptions("peer", 1, 1_000, 1_000, 1 << 20, () -> null)),
+                new PeerLinks(
+                        vertx,
+                        new PeerOptions("peer", 1, 1_000, 1_000, 1 << 20, () -> null),
+                        new SystemScheduler("test-timer")),
                 (segment, epoch) -> true,
                 new RoutingOptions(1_000, 100, 10_000, 1_000_000, ReadRule.AT_MOST_ONCE),
                 () -> Set.of(1, 2),
-                System::nanoTime);
+                new SystemScheduler("test-timer"));
     }
 
-    private static double tickMicros(Router router) {
-        tickRound(router);
-        return tickRound(router);
+    private static double tickMicros(Maintenance maintenance) {
+        tickRound(maintenance);
+        return tickRound(maintenance);
     }
 
-    private static double tickRound(Router router) {
+    private static double tickRound(Maintenance maintenance) {
         long beganNanos = System.nanoTime();
         long ticks = 0;
         while (System.nanoTime() - beganNanos < ROUND_NANOS) {
-            router.tick();
+            maintenance.tick();
             ticks++;
         }
         return (System.nanoTime() - beganNanos) / 1e3 / ticks;
     }
 
     /** What the commit itself takes is left out. */
-    private double micros(Router router, boolean saysWhich) {
-        round(router, saysWhich);
-        return round(router, saysWhich);
+    private double micros(Maintenance maintenance, boolean saysWhich) {
+        round(maintenance, saysWhich);
+        return round(maintenance, saysWhich);
     }
 
-    private double round(Router router, boolean saysWhich) {
+    private double round(Maintenance maintenance, boolean saysWhich) {
         int topics = metadata.view().topics().size();
         long beganNanos = System.nanoTime();
         long spentNanos = 0;
@@ -123,7 +131,7 @@ class ViewCostTest {
             metadata.apply(new CommitCursor(name, id, "reader", place));
             Optional<Set<String>> which = saysWhich ? Optional.of(Set.of(name)) : Optional.empty();
             long lookedNanos = System.nanoTime();
-            router.onChange(new ViewChange(metadata.view(), which));
+            maintenance.onChange(new ViewChange(metadata.view(), which));
             spentNanos += System.nanoTime() - lookedNanos;
             changes++;
         }

@@ -9,6 +9,7 @@ import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +24,7 @@ record OneReplica(SegmentStore store) implements Replicas {
 
     @Override
     public CompletionStage<List<Replica>> seal(
-            StoredSegment segment, SegmentMetadata known, long count) {
+            StoredSegment segment, SegmentMetadata known, long count, Stalls.Work work) {
         return CompletableFuture.completedStage(List.of());
     }
 

@@ -11,7 +11,8 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,13 @@ class RemovedSegmentsTest {
         var replicas = new OneReplica(open.store());
         var rollover =
                 new Rollover(
-                        SELF, metadata, open.store(), new NoCursors(), replicas, () -> Set.of(1));
+                        SELF,
+                        metadata,
+                        open.store(),
+                        new NoCursors(),
+                        replicas,
+                        () -> Set.of(1),
+                        new Stalls(new SystemScheduler("test-timer")));
         var reconciler =
                 new SegmentReconciler(SELF, open.store(), rollover, replicas, changed -> {});
         reconciler.onChange(ViewChange.whole(metadata.view()));
@@ -174,11 +181,11 @@ class RemovedSegmentsTest {
 
     private static final class NoCursors implements Rollover.Cursors {
         @Override
-        public CompletionStage<Void> freeze(StoredTopic topic) {
+        public CompletionStage<Void> freeze(StoredSegment segment) {
             return CompletableFuture.completedFuture(null);
         }
 
         @Override
-        public void thaw(StoredTopic topic) {}
+        public void thaw(StoredSegment segment) {}
     }
 }

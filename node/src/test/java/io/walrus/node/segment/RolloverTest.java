@@ -19,6 +19,8 @@ import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -231,7 +233,8 @@ class RolloverTest {
                             open.store(),
                             this,
                             new OneReplica(open.store()),
-                            () -> live.get());
+                            () -> live.get(),
+                            new Stalls(new SystemScheduler("test-timer")));
         }
 
         private void work(Runnable task) {
@@ -293,14 +296,14 @@ class RolloverTest {
         }
 
         @Override
-        public CompletionStage<Void> freeze(StoredTopic topic) {
+        public CompletionStage<Void> freeze(StoredSegment segment) {
             frozen++;
             isFrozen = true;
             return whenFrozen;
         }
 
         @Override
-        public void thaw(StoredTopic topic) {
+        public void thaw(StoredSegment segment) {
             isFrozen = false;
         }
 

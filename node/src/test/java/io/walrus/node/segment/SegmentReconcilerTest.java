@@ -8,7 +8,10 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.SystemScheduler;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +45,13 @@ class SegmentReconcilerTest {
         var replicas = new OneReplica(open.store());
         var rollover =
                 new Rollover(
-                        SELF, metadata, open.store(), new NoCursors(), replicas, () -> Set.of(1));
+                        SELF,
+                        metadata,
+                        open.store(),
+                        new NoCursors(),
+                        replicas,
+                        () -> Set.of(1),
+                        new Stalls(new SystemScheduler("test-timer")));
         reconciler = new SegmentReconciler(SELF, open.store(), rollover, replicas, changed::add);
         assertThat(reconciler.onChange(ViewChange.whole(metadata.view()))).isTrue();
     }
@@ -101,11 +110,11 @@ class SegmentReconcilerTest {
 
     private static final class NoCursors implements Rollover.Cursors {
         @Override
-        public CompletionStage<Void> freeze(StoredTopic topic) {
+        public CompletionStage<Void> freeze(StoredSegment segment) {
             return CompletableFuture.completedFuture(null);
         }
 
         @Override
-        public void thaw(StoredTopic topic) {}
+        public void thaw(StoredSegment segment) {}
     }
 }

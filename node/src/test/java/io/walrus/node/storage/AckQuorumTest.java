@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,8 +30,9 @@ class AckQuorumTest {
                         new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1),
                         (segment, epoch) -> true,
                         full -> {},
-                        StorageObserver.NONE);
-        store.open(Runnable::run);
+                        StorageObserver.NONE,
+                        new SystemScheduler("test-timer"));
+        store.open(Runnable::run, Wal::open);
         try {
             DurableQuorum quorum = DurableQuorum.of(1, List.of(1, 2), 2);
             store.openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,8 +32,9 @@ class AppendPipelineTest {
                         new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1),
                         (segment, epoch) -> holdsLease.get(),
                         full -> {},
-                        StorageObserver.NONE);
-        store.open(Runnable::run);
+                        StorageObserver.NONE,
+                        new SystemScheduler("test-timer"));
+        store.open(Runnable::run, Wal::open);
         try {
             store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                     .toCompletableFuture()

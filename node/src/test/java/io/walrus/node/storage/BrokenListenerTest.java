@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,8 +47,9 @@ class BrokenListenerTest {
                             public void appended(String topic, int entries, long b, long nanos) {
                                 fail();
                             }
-                        });
-        store.open(task -> run(task));
+                        },
+                        new SystemScheduler("test-timer"));
+        store.open(task -> run(task), Wal::open);
         store.whenAcked(topic -> fail());
         store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()

@@ -2,7 +2,9 @@ package io.walrus.node.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,8 +42,14 @@ final class GradualSyncTest {
                     }
                 };
         var options = new StorageOptions(dir, FsyncPolicy.none(), 1_000, 1L << 30, 1);
-        var store = new SegmentStore(options, (segment, epoch) -> true, full -> {}, observer);
-        store.open(workers);
+        var store =
+                new SegmentStore(
+                        options,
+                        (segment, epoch) -> true,
+                        full -> {},
+                        observer,
+                        new SystemScheduler("test-timer"));
+        store.open(workers, Wal::open);
         store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()
                 .join();

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.metadata.SegmentId;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,8 +53,14 @@ final class LateLeaseTest {
                     }
                 };
         var options = new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1);
-        store = new SegmentStore(options, gate, full -> {}, StorageObserver.NONE);
-        store.open(workers);
+        store =
+                new SegmentStore(
+                        options,
+                        gate,
+                        full -> {},
+                        StorageObserver.NONE,
+                        new SystemScheduler("test-timer"));
+        store.open(workers, Wal::open);
         quorum = DurableQuorum.of(1, List.of(1, 2), 2);
         store.openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
     }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -53,7 +55,8 @@ class NumberedAppendTest {
                             public void repeated(int entries) {
                                 repeats += entries;
                             }
-                        });
+                        },
+                        new SystemScheduler("test-timer"));
         store.open(
                 work -> {
                     if (held == null) {
@@ -61,7 +64,8 @@ class NumberedAppendTest {
                     } else {
                         held.add(work);
                     }
-                });
+                },
+                Wal::open);
     }
 
     @AfterEach

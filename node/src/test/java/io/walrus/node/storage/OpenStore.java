@@ -2,7 +2,9 @@ package io.walrus.node.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,8 +33,9 @@ public final class OpenStore implements AutoCloseable {
                         new StorageOptions(dir, FsyncPolicy.none(), SEGMENT_ENTRIES, 1 << 20, 1),
                         (segment, epoch) -> true,
                         full -> {},
-                        StorageObserver.NONE);
-        store.open(workers);
+                        StorageObserver.NONE,
+                        new SystemScheduler("test-timer"));
+        store.open(workers, Wal::open);
         return new OpenStore(store);
     }
 

@@ -38,7 +38,7 @@ final class ReplicaWriterTest {
                         wal,
                         Runnable::run,
                         topic -> CursorLog.open(wal, Runnable::run, topic),
-                        (segment, failure) -> {});
+                        segment -> {});
     }
 
     @AfterEach

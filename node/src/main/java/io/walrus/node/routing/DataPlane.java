@@ -1,0 +1,231 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.append.AppendRouter;
+import io.walrus.node.cursor.SegmentReader;
+import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.group.Groups;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.replica.ReplicaMonitor;
+import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.UnreplicatedSegments;
+import io.walrus.node.retention.Readers;
+import io.walrus.node.retention.RetentionMonitor;
+import io.walrus.node.retention.TopicSizes;
+import io.walrus.node.segment.LeadershipTransfer;
+import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stalls;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Creates and connects everything between a node's connections and its store. Requests enter
+ * through {@link #router}, and time and metadata changes through {@link #maintenance}. The other
+ * methods serve operators. Any thread may call; nothing blocks.
+ */
+public final class DataPlane {
+
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final Stalls stalls;
+    private final Replication replication;
+    private final Rollover rollover;
+    private final LeadershipTransfer transfer;
+    private final Groups groups;
+    private final RequestHandlers handlers;
+    private final Router router;
+    private final Maintenance maintenance;
+
+    /**
+     * @param self this node's identity in leases and seals
+     * @param gate says whether this node holds the lease of a segment
+     * @param liveNodes the nodes that may be given a segment
+     */
+    public DataPlane(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler) {
+        this.metadata = metadata;
+        this.store = store;
+        this.stalls = new Stalls(scheduler);
+        LongSupplier clockNanos = scheduler::nanoTime;
+
+        var appends = new AppendRouter(self, metadata, store, peers, clockNanos);
+        var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
+        this.router = new Router(metadata, appends, changes, this::handlers, options, scheduler);
+
+        var reads = new SegmentReader(self, metadata, store, peers);
+        this.replication =
+                new Replication(self, metadata, store, peers, liveNodes, scheduler, stalls);
+        var cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
+        this.rollover =
+                new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
+        this.transfer =
+                new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
+        this.groups =
+                new Groups(
+                        self,
+                        metadata,
+                        new GroupNode(router, metadata, rollover, cursors, reads, gate),
+                        scheduler::currentTimeMillis);
+
+        var sizes = new TopicSizes(self, metadata, store, peers);
+        var readers = new Readers(cursors::position, router::groupPositions);
+        var retention =
+                new RetentionMonitor(
+                        self, metadata, sizes, readers, rollover, scheduler::currentTimeMillis);
+
+        var watches =
+                new LeaderWatches(
+                        (node, wait) ->
+                                metadata.view()
+                                        .node(node)
+                                        .map(leader -> peers.waitAt(leader, wait))
+                                        .orElse(Future.succeededFuture(false)),
+                        topic -> handlers().wake(topic));
+        var longPolls = new LongPolls(self, metadata, store, peers, cursors, watches, clockNanos);
+        this.handlers =
+                new RequestHandlers(
+                        self,
+                        metadata,
+                        store,
+                        peers,
+                        reads,
+                        cursors,
+                        rollover,
+                        changes,
+                        longPolls,
+                        watches,
+                        groups,
+                        replication.requests(),
+                        sizes,
+                        retention,
+                        clockNanos);
+
+        var replicaMonitor =
+                new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
+        this.maintenance =
+                new Maintenance(
+                        metadata,
+                        peers,
+                        stalls,
+                        new Maintenance.Segments(
+                                new SegmentReconciler(
+                                        self, store, rollover, replication, appends::flush),
+                                rollover,
+                                transfer,
+                                new RemovedSegments(store, replication),
+                                retention),
+                        new Maintenance.Copies(
+                                replication,
+                                replicaMonitor,
+                                new UnreplicatedSegments(self, metadata, store, rollover)),
+                        new Maintenance.Requests(appends, handlers, longPolls, cursors, groups));
+
+        store.whenDamaged(replicaMonitor::onDamage);
+        store.agreedCount(this::countOf);
+        store.whenAcked(topic -> handlers.wake(topic.name()));
+    }
+
+    public Router router() {
+        return router;
+    }
+
+    public Maintenance maintenance() {
+        return maintenance;
+    }
+
+    /** The groups whose coordinator this node is. */
+    public Groups groups() {
+        return groups;
+    }
+
+    /** Seals a segment that this node leads and gives its topic the next one. */
+    public CompletionStage<Void> rollOver(StoredSegment segment) {
+        return rollover.start(segment);
+    }
+
+    /**
+     * Moves the leadership of all topics to other nodes, including topics that this node becomes
+     * leader of meanwhile; completes when it leads none, or when no other node can take over.
+     * Writers see a pause, as at any rollover.
+     */
+    public CompletionStage<Void> transferLeadership() {
+        return transfer.begin();
+    }
+
+    /** Ends {@link #transferLeadership}: this node may lead topics again. */
+    public void endTransfer() {
+        transfer.end();
+    }
+
+    /** Whether this node leads no open segment, by its current metadata. */
+    public boolean leadsNothing() {
+        return transfer.ledHere(metadata.view()).isEmpty();
+    }
+
+    /** Starts or resumes copying the segments that other nodes need before this one may leave. */
+    public CompletionStage<Void> copyToOthers() {
+        return replication.copyToOthers();
+    }
+
+    /** How many segments have to be copied before this node may leave. */
+    public long segmentsToCopy() {
+        return replication.toCopy();
+    }
+
+    /** The segments that are being copied to this node. */
+    public List<SegmentCopy> copying() {
+        return replication.copying();
+    }
+
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        return replication.lagging(segment);
+    }
+
+    /** This node's seals, copies and rollovers that make no progress, longest first. */
+    public List<Stalls.Stall> stalls() {
+        return stalls.stalled();
+    }
+
+    /** Whether a segment that this node holds has no readable entries. */
+    public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
+        return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
+    }
+
+    private RequestHandlers handlers() {
+        return handlers;
+    }
+
+    private OptionalLong countOf(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .map(SegmentMetadata::count)
+                .orElse(OptionalLong.empty());
+    }
+
+    private boolean isWritable(SegmentId segment) {
+        return StoredSegment.find(metadata.view(), segment).filter(store::isWritable).isPresent();
+    }
+}

@@ -1,0 +1,157 @@
+package io.walrus.node.routing;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.append.AppendRouter;
+import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.group.Groups;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.replica.ReplicaMonitor;
+import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.UnreplicatedSegments;
+import io.walrus.node.retention.RetentionMonitor;
+import io.walrus.node.segment.LeadershipTransfer;
+import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.task.Stalls;
+
+/**
+ * The work of a node that no request triggers: it follows the metadata, retries what waits or has
+ * failed, and periodically checks all topics. Nothing blocks.
+ *
+ * <p>{@link #tick} and {@link #monitor} are called by one thread at a time. {@link #onChange} may
+ * run beside them, on a thread of the metadata.
+ */
+public final class Maintenance {
+
+    /** The parts that open, seal and remove segments. */
+    record Segments(
+            SegmentReconciler reconciler,
+            Rollover rollover,
+            LeadershipTransfer transfer,
+            RemovedSegments removed,
+            RetentionMonitor retention) {}
+
+    /** The parts that keep the number of replicas up. */
+    record Copies(
+            Replication replication, ReplicaMonitor monitor, UnreplicatedSegments unreplicated) {}
+
+    /** The parts in which requests wait. */
+    record Requests(
+            AppendRouter appends,
+            RequestHandlers handlers,
+            LongPolls longPolls,
+            SharedCursors cursors,
+            Groups groups) {}
+
+    private final MetadataService metadata;
+    private final PeerLinks peers;
+    private final Stalls stalls;
+    private final Segments segments;
+    private final Copies copies;
+    private final Requests requests;
+    private volatile boolean isStarted;
+
+    Maintenance(
+            MetadataService metadata,
+            PeerLinks peers,
+            Stalls stalls,
+            Segments segments,
+            Copies copies,
+            Requests requests) {
+        this.metadata = metadata;
+        this.peers = peers;
+        this.stalls = stalls;
+        this.segments = segments;
+        this.copies = copies;
+        this.requests = requests;
+    }
+
+    /** Starts to follow the metadata; call it when store and metadata are open. */
+    public void start() {
+        isStarted = true;
+        onChange(ViewChange.whole(metadata.view()));
+    }
+
+    /**
+     * Reacts to a change of the metadata. Only the topics that it names are checked, since there
+     * may be many.
+     */
+    public void onChange(ViewChange change) {
+        if (!isStarted) {
+            return;
+        }
+        boolean hasLostTopics = segments.reconciler().onChange(change);
+        if (hasLostTopics) {
+            requests.cursors().forgetDeleted(change.view());
+        }
+        segments.removed().onChange(change);
+        segments.transfer().onChange(change);
+        copies.unreplicated().onChange(change);
+        change.topics()
+                .ifPresentOrElse(
+                        some -> {
+                            some.forEach(requests.longPolls()::lookAgain);
+                            some.forEach(requests.appends()::flush);
+                        },
+                        () -> {
+                            requests.longPolls().lookAgain();
+                            requests.appends().flush();
+                        });
+        requests.handlers().retry();
+    }
+
+    /**
+     * Runs at each lease renewal: retries waiting and failed work, and refuses requests whose time
+     * is up.
+     */
+    public void tick() {
+        requests.longPolls().lookAgain();
+        requests.handlers().longTakes().lookAgain();
+        requests.groups().tick();
+        requests.cursors().settle();
+        segments.rollover().retry();
+        copies.monitor().tick();
+        copies.unreplicated().proceed();
+        segments.transfer().proceed();
+        requests.appends().flush();
+        requests.handlers().retry();
+        requests.appends().expire();
+        stalls.tick();
+    }
+
+    /**
+     * Runs rarely, and checks all topics: rolls over full segments, applies retention, repairs
+     * replicas, removes the data of deleted topics, and disconnects nodes that have left the
+     * cluster.
+     */
+    public void monitor() {
+        ClusterMetadata view = metadata.view();
+        peers.keepOnly(view.nodes().values());
+        if (!isStarted) {
+            return;
+        }
+        onChange(ViewChange.whole(view));
+        segments.reconciler().dropDeletedNow(view);
+        segments.removed().deleteNow(view);
+        requests.cursors().forgetDeleted(view);
+        segments.retention().monitor();
+        requests.appends().forgetDeleted(view);
+        copies.monitor().monitor();
+        requests.groups().monitor();
+        segments.reconciler().rollOverStopped(view);
+    }
+
+    /** Ends all long polls, now and later, so that they do not delay a shutdown. */
+    public void stopWaiting() {
+        requests.longPolls().close();
+        requests.handlers().longTakes().close();
+    }
+
+    /** Ends the work that this node does for other replicas. */
+    public void stop() {
+        copies.replication().stop();
+    }
+}
