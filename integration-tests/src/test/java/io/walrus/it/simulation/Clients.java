@@ -1,0 +1,131 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
+import io.walrus.client.WalrusClientException;
+import io.walrus.it.history.HistoryRecorder;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.peer.PeerTransport;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Sends the requests of clients to random nodes, and repeats their steps until the run ends. */
+final class Clients {
+
+    final Cluster cluster;
+    final Timeline time;
+    final HistoryRecorder history = new HistoryRecorder();
+    private int connections;
+    private int values;
+    private int active;
+    private boolean isStopped;
+
+    Clients(Cluster cluster) {
+        this.cluster = cluster;
+        this.time = cluster.time;
+    }
+
+    /** A connection of its own, with the number under which the history knows it. */
+    record Session(int client, int node, PeerTransport.Connection connection) {
+
+        /**
+         * Never fails: a missing reply becomes the error that says whether the request may have
+         * happened.
+         */
+        Future<Reply> send(Command command) {
+            return connection
+                    .send(command)
+                    .otherwise(
+                            failure ->
+                                    new Reply.Err(
+                                            ((WalrusClientException) failure).kind()
+                                                            == WalrusClientException.Kind
+                                                                    .CANNOT_CONNECT
+                                                    ? ErrorCode.NO_LEADER
+                                                    : ErrorCode.UNKNOWN,
+                                            String.valueOf(failure.getMessage())));
+        }
+    }
+
+    Session connect() {
+        return connect(cluster.anyMachine());
+    }
+
+    Session connect(Machine machine) {
+        return new Session(++connections, machine.id, cluster.connect(machine));
+    }
+
+    /** An entry that differs from all others, with one of a few keys. */
+    String newValue() {
+        return new KeyedEntry("k" + time.between(1, 4), Buffer.buffer("v" + ++values))
+                .write()
+                .toString();
+    }
+
+    /** Runs a step again and again, with a pause of up to that long after each. */
+    void repeat(int pauseMillisMax, Supplier<Future<?>> step) {
+        time.afterMillis(
+                time.between(0, pauseMillisMax),
+                () -> {
+                    if (isStopped) {
+                        return;
+                    }
+                    active++;
+                    step.get()
+                            .onComplete(
+                                    ended -> {
+                                        active--;
+                                        if (ended.failed()) {
+                                            time.fail("a client failed: " + ended.cause());
+                                        }
+                                        repeat(pauseMillisMax, step);
+                                    });
+                });
+    }
+
+    Future<Void> sleep(long millis) {
+        Promise<Void> over = Promise.promise();
+        time.afterMillis(millis, over::complete);
+        return over.future();
+    }
+
+    /** Starts no further step. */
+    void stop() {
+        isStopped = true;
+    }
+
+    boolean isIdle() {
+        return active == 0;
+    }
+
+    /** Runs the cluster until the future completes, which every request does by its time-out. */
+    <T> T await(Future<T> future) {
+        if (!time.runUntil(future::isComplete, 60_000) || future.failed()) {
+            throw new AssertionError("a client did not finish", future.cause());
+        }
+        return future.result();
+    }
+
+    /** Repeats a request until it is answered without an error. */
+    Reply insist(Command command) {
+        Reply reply = await(connect().send(command));
+        for (int tries = 0; reply instanceof Reply.Err; tries++) {
+            if (tries == 20) {
+                throw new AssertionError(command + " keeps failing: " + reply);
+            }
+            time.runFor(100);
+            reply = await(connect().send(command));
+        }
+        return reply;
+    }
+
+    /** The id of a topic, as a client would have learned it from STATE or GROUP. */
+    Optional<Long> idOf(String topic) {
+        return cluster.consensus.state().topic(topic).map(TopicMetadata::id);
+    }
+}

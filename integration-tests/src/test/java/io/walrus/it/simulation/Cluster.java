@@ -1,0 +1,62 @@
+package io.walrus.it.simulation;
+
+import io.walrus.node.peer.PeerTransport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The machines of a run, and what connects them. */
+final class Cluster {
+
+    private static final int CLIENT_TIMEOUT_MILLIS = 2_000;
+
+    final Timeline time;
+    final Setup setup;
+    final Network network;
+    final Consensus consensus;
+    final List<Machine> machines = new ArrayList<>();
+
+    Cluster(Timeline time, Setup setup) {
+        this.time = time;
+        this.setup = setup;
+        this.network = new Network(time, setup.nodes());
+        this.consensus = new Consensus(time, network, Setup.REPLICAS);
+    }
+
+    void start() {
+        for (int id = 1; id <= setup.nodes(); id++) {
+            machines.add(new Machine(id, this));
+        }
+        machines.forEach(Machine::start);
+    }
+
+    Machine machine(int id) {
+        return machines.get(id - 1);
+    }
+
+    Machine anyMachine() {
+        return time.oneOf(machines);
+    }
+
+    /** The nodes whose processes are running and serve. */
+    List<Node> serving() {
+        return machines.stream()
+                .flatMap(machine -> machine.listening().stream())
+                .filter(node -> node.process().isRunning())
+                .toList();
+    }
+
+    /** Opens a client's connection to a node. */
+    PeerTransport.Connection connect(Machine machine) {
+        Optional<Node> server = machine.listening();
+        return server.isEmpty()
+                ? command -> Socket.refused(time::afterMillis)
+                : new Socket(
+                                network,
+                                Network.CLIENTS,
+                                time::afterMillis,
+                                server.get(),
+                                CLIENT_TIMEOUT_MILLIS)
+                        ::send;
+    }
+}

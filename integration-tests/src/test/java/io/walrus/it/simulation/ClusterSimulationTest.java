@@ -1,0 +1,70 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs simulated clusters. {@code -Dwalrus.seeds=N} sets their number and {@code
+ * -Dwalrus.firstSeed=N} the first one; {@code -Dwalrus.seed=N} repeats one run and prints its
+ * trace.
+ */
+final class ClusterSimulationTest {
+
+    private static final int SEEDS =
+            Integer.getInteger("walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : 40);
+    private static final int REPORTED_MAX = 5;
+
+    @Test
+    void everyRunKeepsItsPromisesAndRecovers() {
+        Long only = Long.getLong("walrus.seed");
+        long first = Long.getLong("walrus.firstSeed", 0);
+        LongStream seeds =
+                only == null
+                        ? LongStream.range(first, first + SEEDS).parallel()
+                        : LongStream.of(only);
+        Optional<Consumer<String>> trace =
+                only == null ? Optional.empty() : Optional.of(System.out::println);
+
+        List<Simulation.Result> results =
+                ProductionLog.diverted(
+                        () -> seeds.mapToObj(seed -> Simulation.run(seed, trace)).toList());
+
+        List<String> failed =
+                results.stream()
+                        .filter(result -> !result.failures().isEmpty())
+                        .map(ClusterSimulationTest::report)
+                        .toList();
+        assertThat(failed.subList(0, Math.min(failed.size(), REPORTED_MAX)))
+                .as("%d of %d runs failed", failed.size(), results.size())
+                .isEmpty();
+        assertThat(results)
+                .as("every run has clients at work")
+                .allMatch(result -> result.operations() > 100);
+    }
+
+    @Test
+    void seedDeterminesTheWholeRun() {
+        List<String> first = traceOf(7);
+
+        assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(7)).isNotEqualTo(traceOf(8));
+    }
+
+    private static List<String> traceOf(long seed) {
+        List<String> lines = new ArrayList<>();
+        Simulation.Result result =
+                ProductionLog.diverted(() -> Simulation.run(seed, Optional.of(lines::add)));
+        lines.add("fingerprint " + result.fingerprint());
+        return lines;
+    }
+
+    private static String report(Simulation.Result result) {
+        return "%nseed %d, %s%n%s%nRepeat it with: mvn test -pl integration-tests -am -Dtest=ClusterSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dwalrus.seed=%d"
+                .formatted(result.seed(), result.setup(), result.failures().get(0), result.seed());
+    }
+}

@@ -1,0 +1,236 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.BeginSeal;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.Proposal;
+import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.lease.LeaseTable;
+import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Takeovers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands in for Raft's elections and replication. A leader commits a proposal while it can reach a
+ * majority of the members; what it could not commit, the next leader may still commit. Proposals
+ * are applied by the real {@link ClusterMetadata}, and the leader decides about leases with the
+ * real {@link Takeovers}.
+ */
+final class Consensus {
+
+    static final LeaseTerms TERMS = new LeaseTerms(1_500, 150);
+    static final int HEARTBEAT_MILLIS = 100;
+
+    private static final long COMMIT_NANOS = 500_000;
+
+    /** A state, and the one topic in which it differs from the state before it. */
+    record Version(ClusterMetadata state, Optional<String> topic) {}
+
+    private record Term(Member leader, LeaseTable leases, Takeovers takeovers) {}
+
+    private final Timeline time;
+    private final Network network;
+    private final List<Version> log =
+            new ArrayList<>(List.of(new Version(ClusterMetadata.EMPTY, Optional.empty())));
+    private final List<Proposal> uncommitted = new ArrayList<>();
+    private final SortedMap<Integer, Member> running = new TreeMap<>();
+    private @Nullable Term term;
+    private long electionMillis;
+
+    Consensus(Timeline time, Network network, int replicas) {
+        this.time = time;
+        this.network = network;
+        log.add(
+                new Version(
+                        ClusterMetadata.EMPTY
+                                .apply(
+                                        new MetadataCommand.FoundCluster(
+                                                "cluster", replicas, replicas / 2 + 1))
+                                .next(),
+                        Optional.empty()));
+        tick();
+    }
+
+    /** The newest committed state. */
+    ClusterMetadata state() {
+        return log.get(log.size() - 1).state();
+    }
+
+    Version version(long number) {
+        return log.get((int) number);
+    }
+
+    void add(Member member) {
+        running.put(member.process.id, member);
+    }
+
+    Optional<Member> leader() {
+        return Optional.ofNullable(term).map(Term::leader);
+    }
+
+    private void tick() {
+        time.afterMillis(HEARTBEAT_MILLIS, this::tick);
+        Term now = term;
+        if (now != null && hasMajority(now.leader())) {
+            electionMillis = time.millis() + time.between(500, 800);
+            now.leader()
+                    .process
+                    .run(() -> now.takeovers().tick(state(), now.leader().process.nanoTime()));
+        } else if (time.millis() >= electionMillis) {
+            elect();
+        }
+    }
+
+    private void elect() {
+        List<Member> candidates = running.values().stream().filter(this::hasMajority).toList();
+        term = null;
+        if (candidates.isEmpty()) {
+            return;
+        }
+        Member leader = time.oneOf(candidates);
+        time.note("node " + leader.process.id + " leads the metadata");
+        uncommitted.subList(0, time.between(0, uncommitted.size())).forEach(this::commit);
+        uncommitted.clear();
+        var leases = new LeaseTable(TERMS, leader.process.nanoTime());
+        term = new Term(leader, leases, new Takeovers(leases, seal -> proposeSeal(leader, seal)));
+        leader.advance(state().version());
+    }
+
+    private void proposeSeal(Member leader, BeginSeal seal) {
+        leader.propose(seal)
+                .thenRun(() -> termOf(leader).ifPresent(now -> now.takeovers().sealEnded(seal)));
+    }
+
+    /** The first node of a cluster is its own majority. */
+    private boolean hasMajority(Member candidate) {
+        if (!candidate.process.isRunning() || state().nodes().isEmpty()) {
+            return candidate.process.isRunning() && candidate.process.id == 1;
+        }
+        int votes = 0;
+        for (Member member : running.values()) {
+            votes +=
+                    votes(member) && network.connects(candidate.process.id, member.process.id)
+                            ? 1
+                            : 0;
+        }
+        return votes(candidate) && votes > state().nodes().size() / 2;
+    }
+
+    private boolean votes(Member member) {
+        NodeMetadata registered = state().nodes().get(member.process.id);
+        return member.process.isRunning() && registered != null && member.continues(registered);
+    }
+
+    private Optional<Term> termOf(Member leader) {
+        return Optional.ofNullable(term).filter(now -> now.leader().equals(leader));
+    }
+
+    private Optional<Term> confirmedTermOf(Member leader) {
+        return termOf(leader).filter(now -> hasMajority(leader));
+    }
+
+    /** A proposal has reached a node that was the leader when it was sent. */
+    void accept(Member leader, Proposal proposal, Consumer<Outcome> answer) {
+        Optional<Term> now = termOf(leader);
+        if (now.isEmpty()) {
+            answer.accept(new Outcome.Refused(RefusalCode.NO_LEADER, "the leader", "a follower"));
+            return;
+        }
+        Takeovers takeovers = now.get().takeovers();
+        Optional<Outcome> refusal =
+                takeovers.admit(proposal, state(), node -> true, true, leader.process.nanoTime());
+        if (refusal.isPresent()) {
+            answer.accept(refusal.get());
+            return;
+        }
+        uncommitted.add(proposal);
+        commitSoon(now.get(), proposal, answer);
+    }
+
+    private void commitSoon(Term accepted, Proposal proposal, Consumer<Outcome> answer) {
+        accepted.leader()
+                .process
+                .afterNanos(
+                        time.jitter(COMMIT_NANOS),
+                        () -> {
+                            if (!accepted.equals(term)) {
+                                return;
+                            }
+                            if (!hasMajority(accepted.leader())) {
+                                accepted.leader()
+                                        .process
+                                        .schedule(
+                                                HEARTBEAT_MILLIS,
+                                                () -> commitSoon(accepted, proposal, answer));
+                                return;
+                            }
+                            while (uncommitted.contains(proposal)) {
+                                Proposal first = uncommitted.remove(0);
+                                Optional<String> topic = commit(first);
+                                accepted.takeovers()
+                                        .onChange(new ViewChange(state(), topic.map(Set::of)));
+                            }
+                            accepted.takeovers().decided(proposal.id());
+                            spread(accepted.leader());
+                            state().outcomeOf(proposal.id()).ifPresent(answer);
+                        });
+    }
+
+    private Optional<String> commit(Proposal proposal) {
+        ClusterMetadata.Transition done = state().apply(proposal);
+        Optional<String> topic = proposal.command().about();
+        log.add(new Version(done.next(), topic));
+        time.note(
+                () ->
+                        "node %d: %s -> %s"
+                                .formatted(
+                                        proposal.id().nodeId(),
+                                        proposal.command(),
+                                        done.outcome()));
+        return topic;
+    }
+
+    private void spread(Member leader) {
+        long version = state().version();
+        for (Member member : running.values()) {
+            network.send(leader.process, member.process, () -> member.advance(version));
+        }
+    }
+
+    /** Answers with the committed version, unless this leader has lost its majority. */
+    void confirm(Member leader, LongConsumer answer) {
+        confirmedTermOf(leader).ifPresent(now -> answer.accept(state().version()));
+    }
+
+    /** The leader's answer to a heartbeat. */
+    record Renewal(boolean isGranted, long version, SortedSet<Integer> live) {}
+
+    Optional<Renewal> renew(Member leader, LeaseHolder holder) {
+        return confirmedTermOf(leader)
+                .map(
+                        now -> {
+                            long nanos = leader.process.nanoTime();
+                            boolean isGranted =
+                                    new Replica(holder.nodeId(), holder.storeId()).isIn(state())
+                                            && now.leases().grant(holder.nodeId(), nanos);
+                            return new Renewal(
+                                    isGranted,
+                                    state().version(),
+                                    now.takeovers().live(state(), nanos));
+                        });
+    }
+}

@@ -1,0 +1,272 @@
+package io.walrus.it.simulation;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Injects faults at random. Crashes, pauses, partitions, delays, full disks and wrong clocks hit
+ * any number of nodes at once. Faults that destroy data stay within the run's {@link Setup.Risk}.
+ */
+final class Faults {
+
+    /** Long enough for a failover, and for every follower to catch up. */
+    private static final int CALM_MILLIS = 3_000;
+
+    private final Cluster cluster;
+    private final Timeline time;
+    private final Machine bad;
+    private final MembershipFaults membership;
+    private final List<Runnable> choices = new ArrayList<>();
+    private Optional<Machine.Backup> backup = Optional.empty();
+
+    /** Grows when all faults are healed, which cancels their pending steps. */
+    private int period;
+
+    Faults(Cluster cluster) {
+        this.cluster = cluster;
+        this.time = cluster.time;
+        this.bad = cluster.anyMachine();
+        this.membership = new MembershipFaults(cluster, this::later);
+        // Each run has only some kinds of fault, so that rare combinations get their turn.
+        List<Runnable> harmless =
+                List.of(
+                        this::crash,
+                        this::crashAll,
+                        this::pause,
+                        this::isolate,
+                        this::cutLink,
+                        this::slowLinks,
+                        this::fillDisk,
+                        this::setClock);
+        harmless.stream().filter(fault -> time.chance(0.6)).forEach(choices::add);
+        choices.addAll(
+                switch (cluster.setup.risk()) {
+                    case ONE_BAD_DISK ->
+                            List.<Runnable>of(
+                                    this::flipBit,
+                                    this::flipBit,
+                                    this::damageAnyFile,
+                                    this::loseFolder,
+                                    this::backUpOrRestore,
+                                    this::backUpOrRestore);
+                    case MEMBERSHIP ->
+                            List.<Runnable>of(
+                                    membership::leave, membership::remove, membership::remove);
+                    case UNSYNCED_POWER_CUTS -> List.<Runnable>of(this::crash, this::crashAll);
+                });
+    }
+
+    /** Runs the cluster under faults for about that long, and then heals them all. */
+    void runFor(long millis) {
+        long end = time.millis() + millis;
+        while (time.millis() < end) {
+            time.runFor(time.chance(0.3) ? time.between(1, 100) : time.between(100, 2_500));
+            time.oneOf(choices).run();
+        }
+        time.runFor(time.between(1, 3_000));
+        heal();
+    }
+
+    void heal() {
+        time.note("all faults end");
+        period++;
+        cluster.network.heal();
+        for (Machine machine : cluster.machines) {
+            machine.disk().heal();
+            machine.running().ifPresent(node -> node.process().resume());
+            if (machine.running()
+                    .filter(node -> node.store().stats().failed() || membership.isLeaving(node))
+                    .isPresent()) {
+                machine.kill();
+            }
+            machine.start();
+        }
+    }
+
+    private void later(int millisMax, Runnable step) {
+        int begun = period;
+        time.afterMillis(
+                time.between(1, millisMax),
+                () -> {
+                    if (period == begun) {
+                        step.run();
+                    }
+                });
+    }
+
+    private void crash() {
+        stop(cluster.anyMachine());
+    }
+
+    private void crashAll() {
+        cluster.machines.forEach(this::stop);
+    }
+
+    /** Stops a node, which starts again later. */
+    private void stop(Machine machine) {
+        boolean mayLosePower =
+                cluster.setup.syncsEachAppend()
+                        || cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS;
+        if (mayLosePower && time.chance(0.6)) {
+            time.note("FAULT: power cut on node " + machine.id);
+            machine.cutPower();
+        } else {
+            time.note("FAULT: node " + machine.id + " is killed");
+            machine.kill();
+        }
+        later(time.chance(0.4) ? 300 : 5_000, machine::start);
+    }
+
+    private void pause() {
+        cluster.anyMachine()
+                .running()
+                .ifPresent(
+                        node -> {
+                            time.note("FAULT: node " + node.id() + " is paused");
+                            node.process().pause();
+                            later(5_000, node.process()::resume);
+                        });
+    }
+
+    private void isolate() {
+        int one = cluster.anyMachine().id;
+        time.note("FAULT: node " + one + " is cut off");
+        Consumer<Boolean> cut =
+                isCut ->
+                        cluster.machines.forEach(
+                                other -> {
+                                    cluster.network.cut(one, other.id, isCut);
+                                    cluster.network.cut(other.id, one, isCut);
+                                });
+        cut.accept(true);
+        later(8_000, () -> cut.accept(false));
+    }
+
+    private void cutLink() {
+        int from = cluster.anyMachine().id;
+        int to = cluster.anyMachine().id;
+        time.note("FAULT: nothing gets from node %d to node %d".formatted(from, to));
+        cluster.network.cut(from, to, true);
+        later(10_000, () -> cluster.network.cut(from, to, false));
+    }
+
+    private void slowLinks() {
+        int from = time.between(Network.CLIENTS, cluster.machines.size());
+        int millisMax = time.oneOf(List.of(20, 500, Network.DELAY_MILLIS_MAX));
+        time.note("FAULT: messages from %d take up to %d ms".formatted(from, millisMax));
+        cluster.machines.forEach(to -> cluster.network.slow(from, to.id, millisMax));
+        later(5_000, () -> cluster.machines.forEach(to -> cluster.network.slow(from, to.id, 0)));
+    }
+
+    private void fillDisk() {
+        Machine machine = cluster.anyMachine();
+        time.note("FAULT: the disk of node " + machine.id + " fills up");
+        machine.disk().leaveRoom(time.oneOf(List.of(0, 1 << 10, 16 << 10)));
+        later(8_000, () -> machine.disk().heal());
+    }
+
+    private void setClock() {
+        Machine machine = cluster.anyMachine();
+        int millis = time.between(-10_000, 10_000);
+        time.note("FAULT: the clock of node %d is off by %d ms".formatted(machine.id, millis));
+        machine.setClockError(millis);
+    }
+
+    /** Flips a bit in a segment or a cursor log, which has a checksum. */
+    private void flipBit() {
+        calm(() -> damage(path -> path.startsWith(Machine.LOG.resolve("streams")), false));
+    }
+
+    private void damageAnyFile() {
+        calm(() -> damage(path -> true, time.chance(0.5)));
+    }
+
+    /**
+     * Damage at the end of a file looks like a torn write, so the replica loses entries without
+     * knowing. That is one failure, and the promises cover it only while the other replicas are up.
+     */
+    private void calm(Runnable damage) {
+        heal();
+        time.runFor(CALM_MILLIS);
+        bad.kill();
+        damage.run();
+        later(2_500, bad::start);
+        time.runFor(CALM_MILLIS);
+    }
+
+    private void damage(Predicate<Path> which, boolean truncates) {
+        SortedMap<Path, byte[]> files = bad.disk().files(which);
+        files.values().removeIf(bytes -> usedBytes(bytes) == 0);
+        if (files.isEmpty()) {
+            return;
+        }
+        // The newest files hold the open segments.
+        List<Path> paths = List.copyOf(files.keySet());
+        Path file =
+                time.oneOf(
+                        time.chance(0.5)
+                                ? paths
+                                : paths.subList(Math.max(0, paths.size() - 6), paths.size()));
+        int position = time.between(0, usedBytes(Objects.requireNonNull(files.get(file))) - 1);
+        time.note(
+                "FAULT: %s of node %d is %s at byte %d"
+                        .formatted(file, bad.id, truncates ? "truncated" : "changed", position));
+        if (truncates) {
+            bad.disk().truncate(file, position);
+        } else {
+            bad.disk().flipBit(file, 8L * position + time.between(0, 7));
+        }
+    }
+
+    private static int usedBytes(byte[] file) {
+        int end = file.length;
+        while (end > 0 && file[end - 1] == 0) {
+            end--;
+        }
+        return end;
+    }
+
+    private void loseFolder() {
+        stop(bad);
+        int which = time.between(0, 2);
+        time.note(
+                "FAULT: node %d loses %s"
+                        .formatted(
+                                bad.id, List.of("log/", "metadata/", "both folders").get(which)));
+        List.<Runnable>of(bad::loseLog, bad::loseMetadata, bad::wipe).get(which).run();
+    }
+
+    /**
+     * A backup is made of a stopped node, and is old once the node has registered its next start.
+     */
+    private void backUpOrRestore() {
+        if (backup.isEmpty() || time.chance(0.2)) {
+            bad.kill();
+            time.note("node " + bad.id + " is backed up");
+            Machine.Backup made = bad.backUp();
+            bad.start();
+            if (time.runUntil(
+                    () -> bad.listening().filter(node -> node.process().isAlive()).isPresent(),
+                    CALM_MILLIS)) {
+                backup = Optional.of(made);
+            }
+            return;
+        }
+        if (time.chance(0.5)) {
+            crashAll();
+        } else {
+            stop(bad);
+        }
+        boolean isWhole = time.chance(0.8);
+        time.note(
+                "FAULT: node %d gets %s from its backup"
+                        .formatted(bad.id, isWhole ? "both folders" : "log/"));
+        backup.ifPresent(isWhole ? bad::restore : bad::restoreLog);
+    }
+}

@@ -1,0 +1,233 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.BootHistory;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.directory.FolderCheck;
+import io.walrus.node.directory.StoreStamp;
+import io.walrus.wal.WalException;
+import io.walrus.wal.sim.SimulatedDisk;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A node's disk and wall clock, and the operator who starts it and follows its error messages. */
+final class Machine {
+
+    static final Path LOG = Path.of("/data/log");
+
+    /** What {@code metadata/} says about the store. The cluster's state is in {@link Consensus}. */
+    record Identity(String storeId, BootHistory boots, Optional<StoreStamp> stamp) {}
+
+    /** A copy of both folders. */
+    record Backup(SimulatedDisk disk, Optional<StoreStamp> logStamp, Optional<Identity> identity) {}
+
+    final int id;
+    private final Cluster cluster;
+    private final Timeline time;
+    private SimulatedDisk disk;
+    private Optional<StoreStamp> logStamp = Optional.empty();
+    private Optional<Identity> identity = Optional.empty();
+    private int stores;
+    private long clockErrorMillis;
+    private boolean isDark;
+    private @Nullable Node node;
+
+    Machine(int id, Cluster cluster) {
+        this.id = id;
+        this.cluster = cluster;
+        this.time = cluster.time;
+        this.disk = new SimulatedDisk(time.random().nextLong());
+    }
+
+    static String addressOf(int id) {
+        return "node:" + id;
+    }
+
+    /**
+     * The run that a new connection reaches. Without power a machine refuses nothing, and stays
+     * silent.
+     */
+    Optional<Node> listening() {
+        return Optional.ofNullable(node)
+                .filter(run -> run.isServing() && (run.process().isAlive() || isDark));
+    }
+
+    Optional<Node> running() {
+        return Optional.ofNullable(node).filter(run -> run.process().isAlive());
+    }
+
+    SimulatedDisk disk() {
+        return disk;
+    }
+
+    void setClockError(long millis) {
+        clockErrorMillis = millis;
+    }
+
+    /** Does nothing if the node is running. */
+    void start() {
+        if (running().isPresent()) {
+            return;
+        }
+        isDark = false;
+        Optional.ofNullable(node).ifPresent(Node::resetConnections);
+        if (identity.isPresent() && !foldersMatch(identity.get())) {
+            time.note("node " + id + " refuses its folders, and joins as a new store");
+            identity = Optional.empty();
+        }
+        Identity before =
+                identity.orElseGet(
+                        () ->
+                                new Identity(
+                                        "store-" + id + "." + ++stores,
+                                        BootHistory.NONE,
+                                        Optional.empty()));
+        var booted =
+                new Identity(
+                        before.storeId(), before.boots().booted(time.random()), before.stamp());
+        identity = Optional.of(booted);
+        var process = new NodeProcess(id, time, () -> clockErrorMillis);
+        var member =
+                new Member(
+                        process,
+                        booted.storeId(),
+                        booted.boots(),
+                        cluster.consensus,
+                        cluster.network);
+        disk.keepNamesInOrder();
+        try {
+            node = new Node(cluster, member, disk);
+        } catch (WalException refused) {
+            process.kill();
+            cannotOpen(refused);
+            return;
+        }
+        cluster.consensus.add(member);
+        join(node, booted);
+    }
+
+    private boolean foldersMatch(Identity known) {
+        var member =
+                new FolderCheck.Member(
+                        "cluster", id, known.storeId(), known.boots(), known.stamp());
+        FolderCheck.Content content =
+                disk.exists(LOG) ? FolderCheck.Content.ENTRIES : FolderCheck.Content.NOTHING;
+        return FolderCheck.ofMember(member, content, logStamp) == FolderCheck.Verdict.START;
+    }
+
+    /**
+     * On a full disk the operator tries again; a log that is beyond repair is replaced by an empty
+     * one.
+     */
+    private void cannotOpen(WalException refused) {
+        time.note("node " + id + " cannot open its log: " + refused.getMessage());
+        disk = disk.processCrash();
+        if (!refused.mayRetry()) {
+            wipe();
+        }
+        time.afterMillis(500, this::start);
+    }
+
+    private void join(Node run, Identity known) {
+        Member member = run.member();
+        member.catchUp()
+                .thenAccept(
+                        isUpToDate -> {
+                            Optional<NodeMetadata> registered = member.view().node(id);
+                            if (!isUpToDate) {
+                                join(run, known);
+                            } else if (known.stamp().isPresent()
+                                    && registered.filter(member::continues).isEmpty()) {
+                                time.note(
+                                        "node "
+                                                + id
+                                                + " runs on an old copy or was removed, and joins as a new store");
+                                kill();
+                                loseMetadata();
+                                start();
+                            } else {
+                                register(
+                                        run,
+                                        known,
+                                        registered.map(NodeMetadata::storeId).orElse(""));
+                            }
+                        });
+    }
+
+    private void register(Node run, Identity known, String replacedStore) {
+        var self =
+                new NodeMetadata(
+                        id, "raft:" + id, "node", id, known.storeId(), known.boots().current());
+        run.member()
+                .propose(new MetadataCommand.RegisterNode(self, replacedStore))
+                .thenAccept(
+                        outcome -> {
+                            if (outcome.isApplied()) {
+                                logStamp =
+                                        Optional.of(
+                                                new StoreStamp(
+                                                        "cluster",
+                                                        id,
+                                                        known.storeId(),
+                                                        self.boot()));
+                                identity =
+                                        Optional.of(
+                                                new Identity(
+                                                        known.storeId(),
+                                                        known.boots().registered(),
+                                                        logStamp));
+                                run.start();
+                            } else {
+                                run.process()
+                                        .schedule(
+                                                Consensus.HEARTBEAT_MILLIS, () -> join(run, known));
+                            }
+                        });
+    }
+
+    void kill() {
+        running()
+                .ifPresent(
+                        run -> {
+                            run.process().kill();
+                            run.resetConnections();
+                            disk = disk.processCrash();
+                        });
+    }
+
+    /** Loses what was not synced. */
+    void cutPower() {
+        isDark |= running().isPresent();
+        running().ifPresent(run -> run.process().kill());
+        disk = disk.crash(time.random().nextLong());
+    }
+
+    Backup backUp() {
+        return new Backup(disk.copy(), logStamp, identity);
+    }
+
+    void restore(Backup backup) {
+        restoreLog(backup);
+        identity = backup.identity();
+    }
+
+    void restoreLog(Backup backup) {
+        disk = backup.disk().copy();
+        logStamp = backup.logStamp();
+    }
+
+    void loseLog() {
+        disk = new SimulatedDisk(time.random().nextLong());
+        logStamp = Optional.empty();
+    }
+
+    void loseMetadata() {
+        identity = Optional.empty();
+    }
+
+    void wipe() {
+        loseLog();
+        loseMetadata();
+    }
+}

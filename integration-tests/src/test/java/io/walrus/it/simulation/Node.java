@@ -1,0 +1,214 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ReadRule;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.protocol.SessionlessRequests;
+import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.Maintenance;
+import io.walrus.node.routing.RoutingOptions;
+import io.walrus.node.storage.LeasedWrites;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StorageObserver;
+import io.walrus.node.storage.StorageOptions;
+import io.walrus.node.storage.WriteGate;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.wal.SimulatedWal;
+import io.walrus.wal.WalOptions;
+import io.walrus.wal.sim.SimulatedDisk;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a node: the production store and data plane, connected as a real node connects them.
+ */
+final class Node {
+
+    static final int RPC_MILLIS = 5_000;
+
+    private static final int MONITOR_MILLIS = 1_000;
+    private static final long SYNC_NANOS = 200_000;
+
+    private final Cluster cluster;
+    private final NodeProcess process;
+    private final Member member;
+    private final WriteGate gate;
+    private final SegmentStore store;
+    private final List<Runnable> resets = new ArrayList<>();
+    private final SortedMap<Long, Unanswered> unanswered = new TreeMap<>();
+    private long requests;
+    private @Nullable DataPlane plane;
+
+    private record Unanswered(Command command, long sinceMillis) {}
+
+    /**
+     * Opens the log.
+     *
+     * @throws WalException if the log refuses to open
+     */
+    Node(Cluster cluster, Member member, SimulatedDisk disk) {
+        this.cluster = cluster;
+        this.member = member;
+        this.process = member.process;
+        this.gate =
+                new LeasedWrites(
+                        () -> member.holder, member::view, member::leaseDeadlineNanos, process);
+        Setup setup = cluster.setup;
+        var options =
+                new StorageOptions(
+                        Machine.LOG,
+                        setup.fsync(),
+                        setup.segmentEntries(),
+                        1 << 20,
+                        1,
+                        setup.backend());
+        this.store =
+                new SegmentStore(
+                        options,
+                        gate,
+                        full -> plane().rollOver(full),
+                        StorageObserver.NONE,
+                        process);
+        store.open(
+                process::handOff,
+                log ->
+                        SimulatedWal.open(
+                                scaledDown(log),
+                                disk,
+                                new EngineTasks(),
+                                cluster.time.random().nextLong()));
+    }
+
+    /** Smaller files save the time that it takes to fill them with zeros. */
+    private WalOptions scaledDown(WalOptions log) {
+        return log.fileBytes(64 << 10)
+                .reserve(64 << 10, log.reservedFor())
+                .clock(
+                        Clock.fixed(
+                                Instant.ofEpochMilli(process.currentTimeMillis()), ZoneOffset.UTC));
+    }
+
+    private final class EngineTasks implements SimulatedWal.Tasks {
+        @Override
+        public void schedule(long delayNanos, Runnable work) {
+            process.afterNanos(delayNanos + cluster.time.jitter(SYNC_NANOS), work);
+        }
+
+        @Override
+        public long nanoTime() {
+            return process.nanoTime();
+        }
+    }
+
+    /** Serves as soon as it has a lease; call it when this run is registered. */
+    void start() {
+        process.every(
+                Consensus.HEARTBEAT_MILLIS,
+                () -> {
+                    member.sendHeartbeat();
+                    if (plane != null) {
+                        plane.maintenance().tick();
+                    } else if (member.live().contains(id())) {
+                        startRouting();
+                    }
+                });
+    }
+
+    private void startRouting() {
+        var peers = new PeerLinks(new PeerConnections(cluster, process), RPC_MILLIS, process);
+        var options =
+                new RoutingOptions(
+                        RPC_MILLIS,
+                        Consensus.HEARTBEAT_MILLIS,
+                        MONITOR_MILLIS,
+                        1_000,
+                        ReadRule.AT_MOST_ONCE);
+        plane =
+                new DataPlane(
+                        member.holder, member, store, peers, gate, options, member::live, process);
+        Maintenance maintenance = plane.maintenance();
+        member.onChange(maintenance::onChange);
+        maintenance.start();
+        process.every(MONITOR_MILLIS, maintenance::monitor);
+        cluster.time.note("node " + id() + " serves as " + member.holder);
+    }
+
+    void serve(Command command, boolean isPeer, Consumer<Reply> answer) {
+        long number = requests++;
+        unanswered.put(number, new Unanswered(command, cluster.time.millis()));
+        SessionlessRequests.dispatch(
+                plane().router(),
+                command,
+                isPeer,
+                reply -> {
+                    cluster.time.note(
+                            () ->
+                                    "node %d answers %s%s: %s"
+                                            .formatted(
+                                                    id(),
+                                                    isPeer ? "a peer's " : "",
+                                                    command,
+                                                    reply));
+                    if (unanswered.remove(number) == null) {
+                        cluster.time.fail("node %d answered %s twice".formatted(id(), command));
+                    }
+                    if (reply instanceof Reply.Err err && err.code() == ErrorCode.INTERNAL) {
+                        cluster.time.fail(
+                                "node %d answered %s with %s".formatted(id(), command, err));
+                    }
+                    answer.accept(reply);
+                });
+    }
+
+    /** A request that was received before that time and is still not answered. */
+    Optional<Command> unansweredSince(long millis) {
+        return unanswered.values().stream()
+                .filter(one -> one.sinceMillis() < millis)
+                .map(Unanswered::command)
+                .findFirst();
+    }
+
+    void whenReset(Runnable reset) {
+        resets.add(reset);
+    }
+
+    /** Tells the other ends that this run's connections are gone. */
+    void resetConnections() {
+        resets.forEach(Runnable::run);
+        resets.clear();
+    }
+
+    boolean isServing() {
+        return plane != null;
+    }
+
+    int id() {
+        return process.id;
+    }
+
+    NodeProcess process() {
+        return process;
+    }
+
+    Member member() {
+        return member;
+    }
+
+    SegmentStore store() {
+        return store;
+    }
+
+    DataPlane plane() {
+        return Objects.requireNonNull(plane, "the node does not serve yet");
+    }
+}

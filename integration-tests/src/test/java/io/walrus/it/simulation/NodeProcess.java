@@ -1,0 +1,98 @@
+package io.walrus.it.simulation;
+
+import io.walrus.node.task.Scheduler;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * One run of a node's process: its clocks, and tasks that wait while it is paused and die with it.
+ */
+final class NodeProcess implements Scheduler {
+
+    private static final long START_MILLIS = 1_800_000_000_000L;
+    private static final long HANDOFF_NANOS = 30_000;
+
+    final int id;
+    private final Timeline time;
+    private final LongSupplier clockErrorMillis;
+    private final long originNanos;
+    private final Deque<Runnable> held = new ArrayDeque<>();
+    private boolean isAlive = true;
+    private boolean isPaused;
+
+    NodeProcess(int id, Timeline time, LongSupplier clockErrorMillis) {
+        this.id = id;
+        this.time = time;
+        this.clockErrorMillis = clockErrorMillis;
+        this.originNanos = time.random().nextLong();
+    }
+
+    @Override
+    public long nanoTime() {
+        return originNanos + time.nanos();
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return START_MILLIS + time.millis() + clockErrorMillis.getAsLong();
+    }
+
+    @Override
+    public void schedule(long delayMillis, Runnable work) {
+        afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), work);
+    }
+
+    void afterNanos(long nanos, Runnable work) {
+        time.at(time.nanos() + nanos, () -> run(work));
+    }
+
+    /** Hands work to another thread of the process. Such tasks may overtake each other. */
+    void handOff(Runnable work) {
+        afterNanos(time.jitter(HANDOFF_NANOS), work);
+    }
+
+    void every(long millis, Runnable work) {
+        schedule(
+                millis,
+                () -> {
+                    every(millis, work);
+                    work.run();
+                });
+    }
+
+    /** Runs work now, or after the pause, or never if the process is dead. */
+    void run(Runnable work) {
+        if (isAlive && isPaused) {
+            held.add(work);
+        } else if (isAlive) {
+            ProductionLog.onNode(id);
+            work.run();
+        }
+    }
+
+    boolean isAlive() {
+        return isAlive;
+    }
+
+    boolean isRunning() {
+        return isAlive && !isPaused;
+    }
+
+    void pause() {
+        isPaused = true;
+    }
+
+    void resume() {
+        isPaused = false;
+        while (!held.isEmpty()) {
+            run(held.remove());
+        }
+    }
+
+    void kill() {
+        isAlive = false;
+        held.clear();
+    }
+}

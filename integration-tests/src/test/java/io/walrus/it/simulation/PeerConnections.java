@@ -1,0 +1,88 @@
+package io.walrus.it.simulation;
+
+import com.alipay.sofa.jraft.rpc.Connection;
+import io.vertx.core.Future;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.peer.PeerTransport;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The connections from one node to the others: to each, one for requests and two for replicas. */
+final class PeerConnections implements PeerTransport {
+
+    private record Line(int node, String purpose) {}
+
+    private final Cluster cluster;
+    private final NodeProcess process;
+    private final Map<Line, Socket> open = new HashMap<>();
+
+    PeerConnections(Cluster cluster, NodeProcess process) {
+        this.cluster = cluster;
+        this.process = process;
+    }
+
+    @Override
+    public Connection forRequests(NodeMetadata node, String topic) {
+        return line(node, "requests");
+    }
+
+    @Override
+    public Connection forReplicas(NodeMetadata node, String topic, boolean isUrgent) {
+        return line(node, isUrgent ? "entries" : "copies");
+    }
+
+    @Override
+    public <T> Future<T> inOrder(
+            NodeMetadata node, String topic, Function<Connection, Future<T>> calls) {
+        return calls.apply(forRequests(node, topic));
+    }
+
+    @Override
+    public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
+        return line(node, "wait for " + wait.topic() + wait.segment())
+                .send(wait)
+                .map(Reply.Ok.class::isInstance);
+    }
+
+    private Connection line(NodeMetadata node, String purpose) {
+        var line = new Line(node.id(), purpose);
+        Socket known = open.get(line);
+        if (known != null && !known.isClosed()) {
+            return known::send;
+        }
+        Optional<Node> server = cluster.machine(node.id()).listening();
+        if (server.isEmpty()) {
+            return command -> Socket.refused(process::schedule);
+        }
+        var socket =
+                new Socket(
+                        cluster.network,
+                        process.id,
+                        process::schedule,
+                        server.get(),
+                        Node.RPC_MILLIS);
+        open.put(line, socket);
+        return socket::send;
+    }
+
+    @Override
+    public void reconnect() {
+        open.clear();
+    }
+
+    @Override
+    public void keepOnly(Set<String> addresses) {
+        open.keySet().removeIf(line -> !addresses.contains(Machine.addressOf(line.node())));
+    }
+
+    @Override
+    public Future<Void> close() {
+        open.clear();
+        return Future.succeededFuture();
+    }
+}

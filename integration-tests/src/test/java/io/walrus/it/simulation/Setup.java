@@ -1,0 +1,51 @@
+package io.walrus.it.simulation;
+
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * What a seed chooses before the run starts.
+ *
+ * @param risk which faults may destroy data. Each kind stays within what the promises cover
+ */
+record Setup(int nodes, FsyncPolicy fsync, Backend backend, int segmentEntries, Risk risk) {
+
+    static final int REPLICAS = 3;
+
+    enum Risk {
+        /** One machine has all the trouble with its disk. */
+        ONE_BAD_DISK,
+        /** Nodes leave or are removed without force, and join again later. */
+        MEMBERSHIP,
+        /**
+         * Power cuts without a sync for each append. They may lose the last moments, but must not
+         * stop a topic.
+         */
+        UNSYNCED_POWER_CUTS
+    }
+
+    static Setup choose(Timeline time) {
+        FsyncPolicy fsync =
+                time.chance(0.65)
+                        ? FsyncPolicy.each()
+                        : time.oneOf(
+                                List.of(
+                                        FsyncPolicy.none(),
+                                        FsyncPolicy.every(Duration.ofMillis(200)),
+                                        FsyncPolicy.window(Duration.ofMillis(200))));
+        Risk risk = time.chance(0.7) ? Risk.ONE_BAD_DISK : Risk.MEMBERSHIP;
+        boolean isUnsynced = !(fsync instanceof FsyncPolicy.Each) && time.chance(0.5);
+        return new Setup(
+                time.oneOf(List.of(3, 3, 3, 4, 5, 5)),
+                fsync,
+                time.oneOf(List.of(Backend.MAPPED, Backend.FILE_CHANNEL)),
+                time.oneOf(List.of(10, 25, 60, 1_000)),
+                isUnsynced ? Risk.UNSYNCED_POWER_CUTS : risk);
+    }
+
+    boolean syncsEachAppend() {
+        return fsync instanceof FsyncPolicy.Each;
+    }
+}

@@ -1,0 +1,155 @@
+package io.walrus.it.simulation;
+
+import io.walrus.it.history.Defect;
+import io.walrus.it.history.HistoryChecker;
+import io.walrus.it.history.Violation;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * One run: clients use three topics while faults come and go. Then the faults stop, the cluster
+ * must repair itself and serve everything, and the history checker judges what the clients saw.
+ */
+final class Simulation {
+
+    private static final int FAULT_MILLIS = 15_000;
+    private static final int DRAIN_MILLIS_MAX = 60_000;
+
+    /**
+     * @param failures the broken promises; empty if the run passed
+     * @param fingerprint the same for every run of a seed
+     */
+    record Result(
+            long seed, Setup setup, List<String> failures, int operations, long fingerprint) {}
+
+    private final Timeline time;
+    private final Cluster cluster;
+    private final Clients clients;
+    private final List<TopicClients> topics = new ArrayList<>();
+    private final List<Workers> groups = new ArrayList<>();
+
+    private Simulation(Timeline time) {
+        this.time = time;
+        this.cluster = new Cluster(time, Setup.choose(time));
+        this.clients = new Clients(cluster);
+    }
+
+    /**
+     * @param trace receives a line for each fault, metadata change, log message and reply
+     */
+    static Result run(long seed, Optional<Consumer<String>> trace) {
+        var time = new Timeline(seed, trace);
+        ProductionLog.follow(time);
+        var simulation = new Simulation(time);
+        time.note(simulation.cluster.setup.toString());
+        try {
+            simulation.run();
+        } catch (RuntimeException | AssertionError thrown) {
+            var stack = new StringWriter();
+            thrown.printStackTrace(new PrintWriter(stack));
+            time.fail(
+                    thrown instanceof AssertionError
+                            ? String.valueOf(thrown.getMessage())
+                            : stack.toString());
+        }
+        return new Result(
+                seed,
+                simulation.cluster.setup,
+                time.failures(),
+                simulation.clients.history.history().operations().size(),
+                time.fingerprint());
+    }
+
+    private void run() {
+        var convergence = new Convergence(cluster);
+        cluster.start();
+        convergence.await();
+        useOrdinaryTopic();
+        useTopicWithRetention();
+        useTopicThatIsRecreated();
+
+        new Faults(cluster).runFor(FAULT_MILLIS);
+        clients.stop();
+        time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
+        // Late ACKs and delayed requests still arrive.
+        time.runFor(Network.DELAY_MILLIS_MAX);
+        convergence.await();
+        topics.forEach(topic -> clients.await(topic.create()));
+        convergence.await();
+
+        clients.history.mustWork("all faults");
+        topics.forEach(this::writeAndDrain);
+        groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
+        convergence.await();
+        topics.forEach(topic -> cluster.machines.forEach(topic::scan));
+        HistoryChecker.check(clients.history.history()).stream()
+                .filter(this::isPromised)
+                .forEach(violation -> time.fail(violation.toString()));
+    }
+
+    /**
+     * Without a sync for each append, a power cut may take any of the last writes, but must not
+     * stop anything.
+     */
+    private boolean isPromised(Violation violation) {
+        return cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                || violation.defect() == Defect.NOT_RECOVERED;
+    }
+
+    private TopicClients topic(String name) {
+        var topic = new TopicClients(clients, name);
+        clients.insist(new Command.Register(name));
+        clients.repeat(400, topic::append);
+        clients.repeat(250, topic::get);
+        topics.add(topic);
+        return topic;
+    }
+
+    private Workers group(String topic, boolean isByKey, int deliveriesMax) {
+        var group = new Workers(clients, topic, isByKey, deliveriesMax);
+        group.create();
+        clients.repeat(500, group::work);
+        clients.repeat(500, group::work);
+        groups.add(group);
+        return group;
+    }
+
+    private void useOrdinaryTopic() {
+        TopicClients topic = topic("orders");
+        clients.repeat(600, topic::appendOnce);
+        clients.repeat(200, topic::follow);
+        clients.repeat(8_000, topic::roll);
+        Workers group = group(topic.topic, false, time.oneOf(List.of(0, 1, 2)));
+        clients.repeat(5_000, group::redrive);
+    }
+
+    private void useTopicWithRetention() {
+        TopicClients topic = topic("clicks");
+        var rule = new Retention(0, 0, time.between(8, 60), time.chance(0.6));
+        group(topic.topic, rule.unread(), 0);
+        clients.history.retention(topic.topic, rule.entries(), rule.unread());
+        clients.insist(new Command.Keep(topic.topic, Optional.of(rule)));
+    }
+
+    private void useTopicThatIsRecreated() {
+        TopicClients topic = topic("scratch");
+        Workers group = group(topic.topic, false, 0);
+        clients.repeat(6_000, topic::recreate);
+        clients.repeat(12_000, group::delete);
+    }
+
+    private void writeAndDrain(TopicClients topic) {
+        clients.await(topic.append());
+        Reply reply = clients.await(topic.get());
+        while (reply instanceof Reply.OkPayload) {
+            reply = clients.await(topic.get());
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.client.WalrusClientException;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to one run of a node. Requests arrive in order and are answered in order. After a
+ * time-out the sender gives the connection up, but the requests in it still arrive.
+ */
+final class Socket {
+
+    /** The clock and the thread of the sender. */
+    @FunctionalInterface
+    interface Sender {
+        void schedule(long delayMillis, Runnable work);
+    }
+
+    private static final class Call {
+        private final Command command;
+        private final Promise<Reply> answer = Promise.promise();
+        private @Nullable Reply reply;
+
+        Call(Command command) {
+            this.command = command;
+        }
+    }
+
+    private final Sender sender;
+    private final Node server;
+    private final boolean isPeer;
+    private final int timeoutMillis;
+    private final Network.Pipe requests;
+    private final Network.Pipe replies;
+    private final Deque<Call> sent = new ArrayDeque<>();
+    private final Deque<Call> received = new ArrayDeque<>();
+    private boolean isClosed;
+
+    Socket(Network network, int from, Sender sender, Node server, int timeoutMillis) {
+        this.sender = sender;
+        this.server = server;
+        this.isPeer = from != Network.CLIENTS;
+        this.timeoutMillis = timeoutMillis;
+        this.requests = network.new Pipe(from, server.id());
+        this.replies = network.new Pipe(server.id(), from);
+        server.whenReset(
+                () ->
+                        replies.send(
+                                () ->
+                                        sender.schedule(
+                                                0,
+                                                () ->
+                                                        close(
+                                                                WalrusClientException.Kind
+                                                                        .CONNECTION_LOST))));
+    }
+
+    /** The result of a request to a node whose port is closed. */
+    static Future<Reply> refused(Sender sender) {
+        Promise<Reply> answer = Promise.promise();
+        sender.schedule(
+                1,
+                () ->
+                        answer.fail(
+                                WalrusClientException.notSent(
+                                        WalrusClientException.Kind.CANNOT_CONNECT,
+                                        "connection refused",
+                                        new IOException())));
+        return answer.future();
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    Future<Reply> send(Command command) {
+        if (isClosed) {
+            return refused(sender);
+        }
+        var call = new Call(command);
+        sent.add(call);
+        requests.send(() -> server.process().run(() -> serve(call)));
+        sender.schedule(
+                timeoutMillis + (long) command.waitMillis(),
+                () -> {
+                    if (!call.answer.future().isComplete()) {
+                        close(WalrusClientException.Kind.TIMED_OUT);
+                    }
+                });
+        return call.answer.future();
+    }
+
+    private void serve(Call call) {
+        received.add(call);
+        server.serve(
+                call.command,
+                isPeer,
+                reply -> {
+                    call.reply = reply;
+                    while (!received.isEmpty() && received.element().reply != null) {
+                        Call answered = received.remove();
+                        replies.send(() -> sender.schedule(0, () -> complete(answered)));
+                    }
+                });
+    }
+
+    private void complete(Call call) {
+        if (sent.remove(call)) {
+            call.answer.complete(call.reply);
+        }
+    }
+
+    private void close(WalrusClientException.Kind why) {
+        isClosed = true;
+        while (!sent.isEmpty()) {
+            Call call = sent.remove();
+            call.answer.fail(
+                    WalrusClientException.sent(why, call.command, why.name(), new IOException()));
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.walrus.it.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The simulated time, the events that are due, and the only source of randomness of a run. */
+final class Timeline {
+
+    private static final long MILLI = 1_000_000;
+
+    private record Event(long dueNanos, long number, Runnable work) implements Comparable<Event> {
+        @Override
+        public int compareTo(Event other) {
+            int byTime = Long.compare(dueNanos, other.dueNanos);
+            return byTime != 0 ? byTime : Long.compare(number, other.number);
+        }
+    }
+
+    private final PriorityQueue<Event> events = new PriorityQueue<>();
+    private final SplittableRandom random;
+    private final Optional<Consumer<String>> trace;
+    private final List<String> failures = new ArrayList<>();
+    private long nowNanos;
+    private long scheduled;
+
+    Timeline(long seed, Optional<Consumer<String>> trace) {
+        this.random = new SplittableRandom(seed);
+        this.trace = trace;
+    }
+
+    long nanos() {
+        return nowNanos;
+    }
+
+    long millis() {
+        return nowNanos / MILLI;
+    }
+
+    /** Differs between two runs as soon as their events do. */
+    long fingerprint() {
+        return 31 * scheduled + nowNanos + random.nextLong();
+    }
+
+    void at(long dueNanos, Runnable work) {
+        events.add(new Event(Math.max(dueNanos, nowNanos), scheduled++, work));
+    }
+
+    void afterMillis(long millis, Runnable work) {
+        at(nowNanos + millis * MILLI, work);
+    }
+
+    void runFor(long millis) {
+        long end = nowNanos + millis * MILLI;
+        while (!events.isEmpty() && events.element().dueNanos() <= end) {
+            Event next = events.remove();
+            nowNanos = next.dueNanos();
+            next.work().run();
+        }
+        nowNanos = end;
+    }
+
+    /** Runs until the condition holds; returns false if the time is up first. */
+    boolean runUntil(BooleanSupplier condition, long millisMax) {
+        long end = millis() + millisMax;
+        while (!condition.getAsBoolean()) {
+            if (millis() >= end) {
+                return false;
+            }
+            runFor(5);
+        }
+        return true;
+    }
+
+    SplittableRandom random() {
+        return random;
+    }
+
+    boolean chance(double probability) {
+        return random.nextDouble() < probability;
+    }
+
+    /** Both bounds are included. */
+    int between(int low, int high) {
+        return random.nextInt(low, high + 1);
+    }
+
+    <T> T oneOf(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    /** A duration around that one, and now and then twenty times as long. */
+    long jitter(long nanos) {
+        return random.nextLong(1, chance(0.02) ? 40 * nanos : 2 * nanos);
+    }
+
+    void note(String what) {
+        note(() -> what);
+    }
+
+    void note(Supplier<String> what) {
+        trace.ifPresent(out -> out.accept("%8.3f %s".formatted(nowNanos / 1e9, what.get())));
+    }
+
+    /** Records a broken promise; the run continues. */
+    void fail(String what) {
+        note("FAILED: " + what);
+        failures.add("at %.3f s: %s".formatted(nowNanos / 1e9, what));
+    }
+
+    List<String> failures() {
+        return List.copyOf(failures);
+    }
+}
