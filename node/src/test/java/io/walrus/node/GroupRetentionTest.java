@@ -81,7 +81,7 @@ final class GroupRetentionTest {
                 String topic = own;
                 int last = state(client, topic).getInteger("current_segment");
                 assertThat(last).isGreaterThanOrEqualTo(boot);
-                await().until(() -> state(client, topic).getInteger("first_segment") == last);
+                await().until(() -> state(client, topic).getInteger("first_segment") >= last - 1);
             }
         }
     }

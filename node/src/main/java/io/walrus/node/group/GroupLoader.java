@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Reads a group's state from its own topic: the newest sealed segment in which it is complete.
  *
- * <p>The next coordinator removes the segments before its own. So a segment is passed over only if
+ * <p>The coordinator then removes the segments before that one. So a segment is passed over only if
  * all its records were read and hold no complete state, never because it could not be read.
  */
 final class GroupLoader {
@@ -26,6 +26,9 @@ final class GroupLoader {
     private final GroupOfTopic group;
     private final TopicMetadata topic;
     private final EntrySource records;
+
+    /** The segment that was read last. */
+    private volatile int source;
 
     /**
      * @param topic the group's own, as the view has it
@@ -48,6 +51,11 @@ final class GroupLoader {
         return before(topic.lastSegment().number());
     }
 
+    /** The segment from which {@link #load} has read the state. */
+    int source() {
+        return source;
+    }
+
     private CompletionStage<Optional<GroupState>> before(int number) {
         Optional<SegmentMetadata> known = topic.segment(number - 1);
         if (known.isEmpty()) {
@@ -67,6 +75,7 @@ final class GroupLoader {
             return retry(
                     "segment %d of %s is not sealed yet".formatted(segment.number(), topic.name()));
         }
+        source = segment.number();
         var replay = new GroupReplay();
         return readAll(
                         new CursorPosition(segment.number(), 0),

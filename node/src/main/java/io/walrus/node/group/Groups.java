@@ -134,12 +134,13 @@ public final class Groups {
         var group =
                 new GroupOfTopic(topic, GroupTopic.of(own.name()).orElseThrow().group(), own.id());
         var segment = StoredSegment.of(own, own.lastSegment().number());
-        return new GroupLoader(
+        var loader =
+                new GroupLoader(
                         metadata.view(),
                         group,
                         own,
-                        new CheckedEntries(node, metadata, StoredTopic.of(own)))
-                .load()
+                        new CheckedEntries(node, metadata, StoredTopic.of(own)));
+        return loader.load()
                 .whenComplete((state, failure) -> logLoad(own, group, failure))
                 .thenApply(
                         state -> {
@@ -153,7 +154,7 @@ public final class Groups {
                                                             && topic.isIn(metadata.view()));
                             log.flush();
                             if (state.isPresent()) {
-                                log.stored().thenRun(() -> removeBefore(own));
+                                removeBefore(own, loader.source());
                             }
                             return new GroupCoordinator(
                                     group,
@@ -182,14 +183,15 @@ public final class Groups {
         }
     }
 
-    /** The open segment begins with the whole state, which is stored. */
-    private void removeBefore(TopicMetadata own) {
-        int open = own.lastSegment().number();
-        if (own.firstSegment().number() < open) {
-            ClusterMetadata view = metadata.view();
+    /**
+     * Keeps the sealed segment that has the state. The open one starts with the state too, but
+     * unless each append is synced, a power cut may take it.
+     */
+    private void removeBefore(TopicMetadata own, int source) {
+        if (own.firstSegment().number() < source) {
             metadata.propose(
                     new MetadataCommand.RemoveSegments(
-                            own.name(), own.id(), open, view.retentionOf(own)));
+                            own.name(), own.id(), source, metadata.view().retentionOf(own)));
         }
     }
 

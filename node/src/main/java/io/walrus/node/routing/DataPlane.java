@@ -132,7 +132,7 @@ public final class DataPlane {
                         stalls,
                         new Maintenance.Segments(
                                 new SegmentReconciler(
-                                        self, store, rollover, replication, appends::flush),
+                                        self, store, rollover, replication, appends::flush, stalls),
                                 rollover,
                                 transfer,
                                 new RemovedSegments(store, replication),

@@ -10,6 +10,7 @@ import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,6 +36,7 @@ public final class SegmentReconciler {
     private final Rollover rollover;
     private final Replicas replicas;
     private final Consumer<String> topicChanged;
+    private final Stalls stalls;
     private final Set<StoredSegment> opened = ConcurrentHashMap.newKeySet();
     private final Set<String> failed = ConcurrentHashMap.newKeySet();
     private final Set<StoredTopic> dropping = ConcurrentHashMap.newKeySet();
@@ -45,7 +47,9 @@ public final class SegmentReconciler {
             SegmentStore store,
             Rollover rollover,
             Replicas replicas,
-            Consumer<String> topicChanged) {
+            Consumer<String> topicChanged,
+            Stalls stalls) {
+        this.stalls = stalls;
         this.self = self;
         this.store = store;
         this.rollover = rollover;
@@ -167,28 +171,36 @@ public final class SegmentReconciler {
             return;
         }
         if (!self.opened(open)) {
-            rollover.start(segment).whenComplete((done, failure) -> forgetIf(failure, segment));
+            rollover.start(segment);
             return;
         }
         var quorum = DurableQuorum.of(self.nodeId(), open.replicas(), open.ackQuorum());
         store.openSegment(segment, open.epoch(), quorum, replicas.open(segment, open, quorum))
                 .whenComplete(
                         (done, failure) -> {
-                            forgetIf(failure, segment);
+                            if (failure != null) {
+                                retryLater(segment, failure);
+                            }
                             topicChanged.accept(topic.name());
                         });
     }
 
-    /** A failed step is retried with the next change of any topic, or by the monitor. */
-    private void forgetIf(Throwable failure, StoredSegment segment) {
-        if (failure != null) {
-            opened.remove(segment);
-            failed.add(segment.topic().name());
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "cannot take over {0} yet: {1}",
-                    segment,
-                    Refusals.of(failure).message());
-        }
+    /** Opening is retried with the next change of any topic, or by the monitor. */
+    private void retryLater(StoredSegment segment, Throwable failure) {
+        // The next attempt has its own quorum, to which the replicas must report.
+        replicas.close(segment);
+        opened.remove(segment);
+        failed.add(segment.topic().name());
+        segment.track(stalls, Stalls.Kind.ROLLOVER, () -> isUnopened(segment))
+                .failed("this node cannot open it: " + Refusals.of(failure).message());
+    }
+
+    private boolean isUnopened(StoredSegment segment) {
+        ClusterMetadata view = last.get();
+        return !store.isWritable(segment)
+                && (view == null
+                        || segment.knownIn(view)
+                                .filter(known -> known.state() == SegmentState.OPEN)
+                                .isPresent());
     }
 }

@@ -170,6 +170,12 @@ final class CursorLog {
 
     /** As {@link #move(int, CursorPosition)}; an earlier place of the same term changes nothing. */
     synchronized CompletionStage<Void> reach(int term, CursorPosition next) {
+        if (term < written.term()) {
+            return CompletableFuture.failedStage(
+                    new SegmentStateException(
+                            "the leader of segment %d has moved the cursor since"
+                                    .formatted(written.term())));
+        }
         boolean isPassed = written.term() == term && next.compareTo(written.place()) <= 0;
         return isPassed ? lastWrite : move(term, next);
     }

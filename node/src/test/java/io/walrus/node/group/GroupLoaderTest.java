@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.RetentionRule;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -52,13 +53,26 @@ class GroupLoaderTest {
         assertThat(group.metadata.proposed()).isEmpty();
     }
 
-    /** A power cut without fsync can empty a segment after its predecessor was removed. */
+    /** Unless each append is synced, a power cut can empty the open segment. */
+    @Test
+    void stateSurvivesTheLossOfTheOpenSegment() {
+        finishOneEntry();
+        group.failOver(1);
+        group.take(1);
+        group.segment(group.own(), 2).clear();
+        group.failOver(1);
+
+        assertThat(group.set(0)).isEqualTo(Reply.ok());
+    }
+
     @Test
     void stateThatOnlyRemovedSegmentsHadIsReportedAsLost() {
         finishOneEntry();
         group.failOver(1);
         group.take(1);
-        assertThat(group.own().firstSegment().number()).isEqualTo(2);
+        group.apply(
+                new MetadataCommand.RemoveSegments(
+                        group.own().name(), group.own().id(), 2, RetentionRule.EVERYTHING));
         group.segment(group.own(), 2).clear();
         group.failOver(1);
 

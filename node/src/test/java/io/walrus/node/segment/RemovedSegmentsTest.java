@@ -11,6 +11,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
@@ -64,7 +65,13 @@ class RemovedSegmentsTest {
                         () -> Set.of(1),
                         new Stalls(new SystemScheduler("test-timer")));
         var reconciler =
-                new SegmentReconciler(SELF, open.store(), rollover, replicas, changed -> {});
+                new SegmentReconciler(
+                        SELF,
+                        open.store(),
+                        rollover,
+                        replicas,
+                        changed -> {},
+                        new Stalls(new ManualScheduler()));
         reconciler.onChange(ViewChange.whole(metadata.view()));
         for (int number = 1; number <= FIRST_LEFT; number++) {
             TopicMetadata topic = metadata.view().topic("logs").orElseThrow();

@@ -10,6 +10,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.file.Path;
@@ -52,7 +53,14 @@ class SegmentReconcilerTest {
                         replicas,
                         () -> Set.of(1),
                         new Stalls(new SystemScheduler("test-timer")));
-        reconciler = new SegmentReconciler(SELF, open.store(), rollover, replicas, changed::add);
+        reconciler =
+                new SegmentReconciler(
+                        SELF,
+                        open.store(),
+                        rollover,
+                        replicas,
+                        changed::add,
+                        new Stalls(new ManualScheduler()));
         assertThat(reconciler.onChange(ViewChange.whole(metadata.view()))).isTrue();
     }
 
