@@ -246,7 +246,7 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
     }
 
     private long napNanos() {
-        return policy instanceof FsyncPolicy.Every every
+        return policy instanceof FsyncPolicy.Every every && !health.isFailed()
                 ? Math.max(1, every.interval().toNanos() - (runtime.nanoTime() - lastSyncNanos))
                 : NAP_NANOS;
     }
