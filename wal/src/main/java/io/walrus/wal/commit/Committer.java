@@ -26,12 +26,15 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     private static final int BUFFER_BYTES = 1 << 20;
 
+    /** A log that only commits small groups never allocates the large buffer. */
+    private static final int FIRST_BUFFER_BYTES = 16 << 10;
+
     private static final long NAP_NANOS = 1_000_000_000L;
 
     private final CommitQueue queue = new CommitQueue();
     private final CommitDelay delay;
-    private final ByteBuffer buffer = LittleEndian.allocateDirect(BUFFER_BYTES);
-    private final ByteBuffer view = buffer.duplicate();
+    private ByteBuffer buffer = LittleEndian.allocateDirect(FIRST_BUFFER_BYTES);
+    private ByteBuffer view = buffer.duplicate();
     private final CRC32C crc = new CRC32C();
     private final LogHealth health;
     private final Journal journal;
@@ -177,6 +180,10 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     private void add(PendingCommit pending) throws IOException {
         int padded = JournalRecord.padded(pending.frameBytes);
+        if (padded > buffer.remaining() && buffer.capacity() < BUFFER_BYTES) {
+            buffer = LittleEndian.allocateDirect(BUFFER_BYTES).put(buffer.flip());
+            view = buffer.duplicate();
+        }
         if (padded > buffer.remaining() || buffer.position() + padded > journal.room()) {
             writeBuffer();
         }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 final class JournalWriter implements Closeable {
     private static final int BLOCK = Disk.BLOCK_BYTES;
     private static final int BUFFER_BYTES = 512 << 10;
+    private static final int FIRST_BUFFER_BYTES = 16 << 10;
     private static final byte[] ZEROS = new byte[BLOCK];
 
     private final Disk disk;
@@ -39,10 +40,14 @@ final class JournalWriter implements Closeable {
         direct = sizeBytes % BLOCK == 0 ? disk.openDirect(path).orElse(null) : null;
         if (direct != null) {
             if (blocks == null) {
-                blocks = ByteBuffer.allocateDirect(BUFFER_BYTES + BLOCK).alignedSlice(BLOCK);
+                blocks = allocate(FIRST_BUFFER_BYTES);
             }
             direct.read(0, blocks.clear().limit(BLOCK));
         }
+    }
+
+    private static ByteBuffer allocate(int bytes) {
+        return ByteBuffer.allocateDirect(bytes + BLOCK).alignedSlice(BLOCK).slice(0, bytes);
     }
 
     /** Writes at the position where the last write ended. */
@@ -72,6 +77,9 @@ final class JournalWriter implements Closeable {
         int before = position % BLOCK;
         int length = Math.min(records.remaining(), BUFFER_BYTES - before);
         int end = before + length;
+        if (end > blocks.capacity()) {
+            blocks = allocate(BUFFER_BYTES).put(0, blocks.clear(), 0, before);
+        }
         int padding = Math.floorMod(-end, BLOCK);
         blocks.clear().put(before, records, records.position(), length).put(end, ZEROS, 0, padding);
         direct.write(position - before, blocks.limit(end + padding));
