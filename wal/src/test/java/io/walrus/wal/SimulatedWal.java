@@ -29,9 +29,13 @@ public final class SimulatedWal {
 
     private SimulatedWal() {}
 
-    /** Opens or creates a log. Wall time comes from {@code options.clock()}. */
+    /**
+     * Opens or creates a log. Wall time comes from {@code options.clock()}. From now on the disk
+     * writes each sector entirely or not at all, which is what the log assumes of a real disk.
+     */
     public static Wal open(WalOptions options, SimulatedDisk disk, Tasks tasks, long seed) {
         disk.anonymizeLocks();
+        disk.keepSectorsWhole();
         return Wal.open(options, disk, new SimulatedRuntime(tasks, seed));
     }
 }

@@ -43,6 +43,9 @@ final class Contents {
     /** Sectors that the disk has a place for: a power cut makes holes of the others. */
     private final BitSet allocatedSectors = new BitSet();
 
+    /** The number of filled sectors, or -1 if it must be counted again. */
+    private int filledCount = -1;
+
     private boolean mapped;
     private final List<Outgrown> outgrown = new ArrayList<>();
 
@@ -54,7 +57,10 @@ final class Contents {
     }
 
     long spaceBytes() {
-        return (long) filledSectors.cardinality() * SECTOR_BYTES;
+        if (filledCount < 0) {
+            filledCount = filledSectors.cardinality();
+        }
+        return (long) filledCount * SECTOR_BYTES;
     }
 
     /** Space that a write would newly need. */
@@ -83,6 +89,7 @@ final class Contents {
         }
         doubt(sectorOf(from), sectorOf(from + count - 1));
         liveBytes = Math.max(liveBytes, from + count);
+        filledCount = -1;
         filledSectors.set(sectorOf(from), sectorOf(from + count - 1) + 1);
         writtenSectors.set(sectorOf(from), sectorOf(from + count - 1) + 1);
     }
@@ -137,6 +144,7 @@ final class Contents {
             ownLive();
             zeroFrom(live, size);
             int gone = sectorOf(size + SECTOR_BYTES - 1L);
+            filledCount = -1;
             filledSectors.clear(gone, Math.max(gone, filledSectors.length()));
             writtenSectors.set(sectorOf(size), sectorOf(liveBytes - 1L) + 1);
         }

@@ -45,13 +45,40 @@ final class Names {
         Node node = names.remove(gone);
         if (node != null && node.isDirectory()) {
             // What is left in it by name is in no directory that ever comes back.
-            names.keySet().removeIf(path -> path.startsWith(gone));
+            near(names, gone).keySet().removeIf(path -> path.startsWith(gone));
         }
+    }
+
+    /** Returns a small range of the names that includes everything below a directory. */
+    private static SortedMap<Path, Node> near(SortedMap<Path, Node> names, Path dir) {
+        // Both kinds of separator sort before the tilde.
+        return dir.getNameCount() == 0
+                ? names
+                : names.subMap(dir, dir.resolveSibling(dir.getFileName() + "~"));
     }
 
     private final SortedMap<Path, Node> live = new TreeMap<>();
     private final SortedMap<Path, Node> stored = new TreeMap<>();
     private final List<Change> pending = new ArrayList<>();
+
+    /** The distinct files that have a name; null if the names have changed since it was built. */
+    private Contents[] files;
+
+    long usedBytes() {
+        if (files == null) {
+            files =
+                    live.values().stream()
+                            .filter(node -> !node.isDirectory())
+                            .map(Node::contents)
+                            .distinct()
+                            .toArray(Contents[]::new);
+        }
+        long used = 0;
+        for (Contents file : files) {
+            used += file.spaceBytes();
+        }
+        return used;
+    }
 
     Node get(Path path) {
         return path.getNameCount() == 0 ? new Node(null) : live.get(path);
@@ -62,7 +89,7 @@ final class Names {
     }
 
     List<String> list(Path dir) {
-        return live.keySet().stream()
+        return near(live, dir).keySet().stream()
                 .filter(path -> path.getNameCount() == dir.getNameCount() + 1)
                 .filter(path -> path.startsWith(dir))
                 .map(path -> path.getFileName().toString())
@@ -80,6 +107,7 @@ final class Names {
 
     /** Removes a tree at once and durably, together with the pending changes in it. */
     void erase(Path root) {
+        files = null;
         live.keySet().removeIf(path -> path.startsWith(root));
         stored.keySet().removeIf(path -> path.startsWith(root));
         pending.replaceAll(
@@ -95,6 +123,7 @@ final class Names {
     }
 
     private void change(Change change) {
+        files = null;
         change.apply(live);
         pending.add(change);
     }

@@ -268,14 +268,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     public synchronized long usedBytes() {
-        var seen = Collections.newSetFromMap(new IdentityHashMap<Contents, Boolean>());
-        long used = 0;
-        for (Names.Node node : names.all().values()) {
-            if (!node.isDirectory() && seen.add(node.contents())) {
-                used += node.contents().spaceBytes();
-            }
-        }
-        return used;
+        return names.usedBytes();
     }
 
     /** Every file with its bytes. */
