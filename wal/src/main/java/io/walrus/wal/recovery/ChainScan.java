@@ -117,9 +117,20 @@ final class ChainScan {
             if (scan != null) {
                 addHoles(file, scan);
             }
-            end = scan != null ? scan.nextOffset() : -1;
+            end = scan != null ? scan.nextOffset() : markedEnd(at);
         }
         return files.size();
+    }
+
+    /**
+     * Returns the end of a file that was not scanned, or -1 if it needs no check. A power cut may
+     * have shortened the file to its mark, unless something in a later file was durable.
+     */
+    private long markedEnd(int at) {
+        RecoveredFile file = files.get(at);
+        return file.header() == null || durableFrom[at + 1]
+                ? -1
+                : file.header().firstOffset() + file.mark().entries();
     }
 
     /** Entries of this file itself were lost, whatever came behind it. */

@@ -107,7 +107,7 @@ public final class FrameScan {
 
     /** What should follow was never written, as far as one can see; else it is damaged. */
     private boolean tailLooksLost() throws IOException {
-        int end = position + garbageBytes;
+        int end = position + Math.max(garbageBytes, FrameFormat.HEADER_BYTES);
         if (looksLikeFrame(position)) {
             end =
                     Math.max(
@@ -201,13 +201,19 @@ public final class FrameScan {
         return Zeros.from(window.view, at - window.base, length);
     }
 
-    /** A header of zeros, or a whole sector of them: pages that were never written. */
+    /**
+     * Returns whether some sector of a range looks as if it was never written. The range's first
+     * sector may also hold earlier frames, and a trimmed file may end within its last sector.
+     */
     private boolean looksLost(int from, int to) throws IOException {
-        if (zerosFrom(from) >= Math.min(FrameFormat.HEADER_BYTES, to - from)) {
+        int headerInSector = Math.min(FrameFormat.HEADER_BYTES, SECTOR_BYTES - from % SECTOR_BYTES);
+        if (zerosFrom(from) >= Math.min(headerInSector, to - from)) {
             return true;
         }
-        for (int at = from / SECTOR_BYTES * SECTOR_BYTES; at < to; at += SECTOR_BYTES) {
-            if (zerosFrom(at) >= SECTOR_BYTES) {
+        for (int at = from / SECTOR_BYTES * SECTOR_BYTES;
+                at < Math.min(to, fileBytes);
+                at += SECTOR_BYTES) {
+            if (zerosFrom(at) >= Math.min(SECTOR_BYTES, fileBytes - at)) {
                 return true;
             }
         }
