@@ -23,6 +23,8 @@ final class PublicApi {
                     "io.walrus.wal",
                     "io.walrus.wal.tool",
                     "io.walrus.client",
+                    "io.walrus.client.bus",
+                    "io.walrus.text",
                     "io.walrus.protocol",
                     "io.walrus.cli",
                     "io.walrus.metadata",
@@ -44,10 +46,16 @@ final class PublicApi {
                     "io.walrus.protocol.Request",
                     "io.walrus.protocol.Command",
                     "io.walrus.protocol.Command$OnTopic",
+                    "io.walrus.protocol.GroupCommand",
+                    "io.walrus.protocol.GroupCommand$OfReceipts",
+                    "io.walrus.protocol.GroupCommand$OfSettings",
                     "io.walrus.protocol.Refusal",
                     "io.walrus.metadata.MetadataCommand",
                     "io.walrus.wal.FsyncPolicy",
                     "io.walrus.wal.ReadConsistency");
+
+    /** Constants whose value describes the current release, and is therefore not pinned. */
+    static final Set<String> CHANGING_CONSTANTS = Set.of("io.walrus.metadata.FeatureLevel.NEWEST");
 
     private static final Pattern OWN_TYPE = Pattern.compile("io\\.walrus\\.[\\w.$]+");
 

@@ -3,6 +3,7 @@ package io.walrus.it.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.WalrusClient;
+import io.walrus.it.released.Release;
 import io.walrus.wal.Wal;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
@@ -17,26 +18,26 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Each public type and member of the last release is still there, for compiled programs and for
- * sources. {@code released-api.txt} lists them. At a release, write it anew:
+ * Every public type and member of every release is still there, for compiled programs and for
+ * sources. {@code released/COMMIT/api.txt} lists them. To record a new release, add it to {@link
+ * Release} and run {@link #main} with its jar:
  *
  * <pre>
- * mvn test -pl integration-tests -am -Dtest=ReleasedApiTest -Dsurefire.failIfNoSpecifiedTests=false -Dwalrus.api.write=true
+ * java -cp JAR:TEST_CLASS_PATH io.walrus.it.api.ReleasedApiTest integration-tests/src/test/resources/released/COMMIT/api.txt
  * </pre>
  */
 class ReleasedApiTest {
 
-    private static final Path RELEASED =
-            Path.of(
-                    System.getProperty("walrus.root", ".."),
-                    "integration-tests/src/test/resources/io/walrus/it/api/released-api.txt");
-
-    @Test
-    void programsFindEverythingThatWasReleased() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void programsFindEverythingThatWasReleased(Release release) throws Exception {
         var broken = new ArrayList<String>();
-        for (Map.Entry<String, SortedSet<String>> released : read().entrySet()) {
+        for (Map.Entry<String, SortedSet<String>> released :
+                read(release.file("api.txt")).entrySet()) {
             String name = released.getKey();
             for (String wrong : breaks(name, released.getValue())) {
                 broken.add(name + ": " + wrong);
@@ -44,20 +45,22 @@ class ReleasedApiTest {
         }
         assertThat(broken)
                 .as(
-                        "what programs written against the last release miss; keep the old member"
+                        "what programs written against this release miss; keep the old member"
                                 + " beside the new one, such as a record's old constructor that"
                                 + " calls the new one with the default")
                 .isEmpty();
-        if (Boolean.getBoolean("walrus.api.write")) {
-            write();
-        }
     }
 
     @Test
     void modulesExportThePackagesOfTheApi() throws Exception {
         assertThat(exports(Wal.class)).contains("io.walrus.wal", "io.walrus.wal.tool");
         assertThat(exports(WalrusClient.class))
-                .contains("io.walrus.client", "io.walrus.protocol", "io.walrus.cli");
+                .contains(
+                        "io.walrus.client",
+                        "io.walrus.client.bus",
+                        "io.walrus.protocol",
+                        "io.walrus.cli",
+                        "io.walrus.text");
     }
 
     private static List<String> exports(Class<?> one) throws URISyntaxException {
@@ -81,21 +84,22 @@ class ReleasedApiTest {
     }
 
     /** A type's name stands at the beginning of a line, its signatures below it, indented. */
-    private static Map<String, SortedSet<String>> read() throws IOException {
+    private static Map<String, SortedSet<String>> read(Path file) throws IOException {
         var types = new TreeMap<String, SortedSet<String>>();
         SortedSet<String> current = new TreeSet<>();
-        for (String line : Files.readAllLines(RELEASED)) {
+        for (String line : Files.readAllLines(file)) {
             if (line.startsWith(" ")) {
                 current.add(line.trim());
             } else {
                 current = types.computeIfAbsent(line, name -> new TreeSet<>());
             }
         }
-        assertThat(types).as("types in " + RELEASED).containsKey("io.walrus.wal.Wal");
+        assertThat(types).as("types in " + file).containsKey("io.walrus.wal.Wal");
         return types;
     }
 
-    static void write() throws IOException, ClassNotFoundException {
+    /** Writes the API of the classes on the class path to the given file. */
+    public static void main(String[] args) throws IOException, ClassNotFoundException {
         var lines = new ArrayList<String>();
         PublicApi.signatures()
                 .forEach(
@@ -103,7 +107,6 @@ class ReleasedApiTest {
                             lines.add(name);
                             signatures.forEach(signature -> lines.add("  " + signature));
                         });
-        Files.createDirectories(RELEASED.getParent());
-        Files.write(RELEASED, lines);
+        Files.write(Path.of(args[0]), lines);
     }
 }

@@ -90,7 +90,7 @@ final class Signatures {
     private void addKind() {
         String kind = type.isInterface() ? "interface" : "class";
         boolean inner = type.isMemberClass() && !Modifier.isStatic(type.getModifiers());
-        lines.add((inner ? "inner " : "") + kind + variables(type.getTypeParameters()));
+        lines.add((inner ? "inner " : "") + kind + variables(type.getTypeParameters()).strip());
         if (extendable) {
             lines.add("may be extended");
         }
@@ -204,6 +204,8 @@ final class Signatures {
     private static String constant(Field field) {
         boolean copied = field.getType().isPrimitive() || field.getType() == String.class;
         if (!copied
+                || PublicApi.CHANGING_CONSTANTS.contains(
+                        field.getDeclaringClass().getName() + "." + field.getName())
                 || !Modifier.isStatic(field.getModifiers())
                 || !Modifier.isPublic(field.getModifiers())) {
             return "";

@@ -3,7 +3,6 @@ package io.walrus.it.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -62,18 +61,17 @@ class ReleasedCommandsTest {
         return quoted.isEmpty() ? List.of() : List.of(quoted.replace("'", "").split(" "));
     }
 
-    /** A name, two spaces or more, then options and names of groups of them. */
+    /**
+     * A line has a name, two or more spaces, then options and names of sets of options. A name may
+     * be repeated to add options.
+     */
     private static Map<String, Set<String>> released() throws IOException {
         var named = new LinkedHashMap<String, Set<String>>();
         Set<String> options = Set.of();
-        for (String line : Files.readAllLines(Released.file("commands.txt"))) {
-            if (line.isBlank() || line.startsWith("#")) {
-                continue;
-            }
+        for (String line : Release.allLines("commands.txt")) {
             String[] parts = (line + "  ").split(" {2,}", 2);
             if (!parts[0].isEmpty()) {
-                options = new LinkedHashSet<>();
-                named.put(parts[0], options);
+                options = named.computeIfAbsent(parts[0], name -> new LinkedHashSet<>());
             }
             for (String word : parts[1].isBlank() ? new String[0] : parts[1].strip().split(" ")) {
                 options.addAll(named.getOrDefault(word, Set.of(word)));

@@ -7,7 +7,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,12 +19,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Dashboards, alerts and health checks made for a released version go on working. */
+@ParameterizedClass
+@EnumSource(Release.class)
 class ReleasedHttpTest {
 
     private static final Pattern SAMPLE = Pattern.compile("(?m)^(\\w+)\\{(.*)} \\S+$");
@@ -36,28 +40,39 @@ class ReleasedHttpTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static JarNode node;
 
-    @BeforeAll
-    static void startNodeThatHasDoneSomeWork() throws IOException {
-        node = JarNode.start(dir, Map.of(), List.of());
+    @Parameter private Release release;
+
+    @BeforeParameterizedClassInvocation
+    static void startNodeThatHasDoneSomeWork(Release release) throws IOException {
+        node = JarNode.start(dir.resolve(release.commit()), Map.of(), List.of());
         try (var connection = new WireConnection(node.clientPort())) {
-            assertThat(connection.ask("REGISTER orders")).isEqualTo("OK");
-            assertThat(connection.ask("PUT orders hello")).isEqualTo("OK");
-            assertThat(connection.ask("COMMIT orders mail 1 0")).isEqualTo("OK");
+            for (String line : release.lines("http.txt")) {
+                if (line.startsWith("> ")) {
+                    assertThat(connection.ask(line.substring(2))).isEqualTo("OK");
+                }
+            }
         }
     }
 
-    @AfterAll
+    @AfterParameterizedClassInvocation
     static void stopNode() {
         node.close();
     }
 
     @Test
-    void everyReleasedPathAnswersInItsReleasedForm() throws IOException {
-        // What lies in the past, and cursors, are looked at once a second.
-        await().until(() -> get("/api/v1/cursors").body().contains("mail"));
-        await().until(() -> get("/api/v1/events?after=0").body().contains("orders"));
+    void everyReleasedPathAnswersInItsReleasedForm() {
+        // Events, cursors and groups are sampled once a second.
+        await().untilAsserted(() -> assertThat(faultsOfPaths()).isEmpty());
+    }
+
+    @Test
+    void everyReleasedMetricIsThereWithItsTypeAndLabels() {
+        await().untilAsserted(() -> assertThat(faultsOfMetrics()).isEmpty());
+    }
+
+    private List<String> faultsOfPaths() throws IOException {
         var faults = new ArrayList<String>();
-        String paths = Files.readString(Released.file("http.txt")).replaceAll("\n +", " ");
+        String paths = String.join("\n", release.lines("http.txt")).replaceAll("\n +", " ");
         for (String line : paths.lines().filter(line -> line.startsWith("/")).toList()) {
             String[] parts = line.split(" +", 4);
             HttpResponse<String> answer = get(parts[0]);
@@ -71,12 +86,10 @@ class ReleasedHttpTest {
                 faults.add(parts[0] + ": " + fault);
             }
         }
-        assertThat(faults).isEmpty();
+        return faults;
     }
 
-    @Test
-    void everyReleasedMetricIsThereWithItsTypeAndLabels() throws IOException {
-        await().until(() -> get("/metrics").body().contains("walrus_cursor_lag{"));
+    private List<String> faultsOfMetrics() throws IOException {
         String page = get("/metrics").body();
         Map<String, String> types = new HashMap<>();
         Matcher type = TYPE.matcher(page);
@@ -85,10 +98,7 @@ class ReleasedHttpTest {
         }
         Map<String, Set<String>> labels = labels(page);
         var faults = new ArrayList<String>();
-        for (String line : Files.readAllLines(Released.file("metrics.txt"))) {
-            if (line.isBlank() || line.startsWith("#")) {
-                continue;
-            }
+        for (String line : release.lines("metrics.txt")) {
             String[] metric = line.split(" +");
             boolean isHistogram = metric[1].equals("histogram");
             for (String part : isHistogram ? List.of("_bucket", "_sum", "_count") : List.of("")) {
@@ -106,7 +116,7 @@ class ReleasedHttpTest {
                 }
             }
         }
-        assertThat(faults).isEmpty();
+        return faults;
     }
 
     private static ConditionFactory await() {

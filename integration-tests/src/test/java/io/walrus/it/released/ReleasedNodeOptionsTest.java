@@ -40,10 +40,8 @@ class ReleasedNodeOptionsTest {
 
     @BeforeAll
     static void read() throws IOException {
-        for (String line : Files.readAllLines(Released.file("node-options.txt"))) {
-            if (!line.isBlank() && !line.startsWith("#")) {
-                ROWS.add(row(line.split(" +")));
-            }
+        for (String line : Release.allLines("node-options.txt")) {
+            ROWS.add(row(line.split(" +")));
         }
         assertThat(ROWS).isNotEmpty();
     }

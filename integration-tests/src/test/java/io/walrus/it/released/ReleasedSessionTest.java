@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Scripts of a released version's users read the output and exit codes that they were made for. */
 class ReleasedSessionTest {
@@ -22,11 +23,12 @@ class ReleasedSessionTest {
 
     @TempDir private Path dir;
 
-    @Test
-    void everyReleasedCommandAnswersInItsReleasedForm() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void everyReleasedCommandAnswersInItsReleasedForm(Release release) throws IOException {
         var faults = new ArrayList<String>();
         try (JarNode node = JarNode.start(dir, Map.of(), List.of())) {
-            String session = "\n" + Files.readString(Released.file("session.txt"));
+            String session = "\n" + Files.readString(release.file("session.txt"));
             String[] runs =
                     session.replaceAll("\n(#.*)?(?=\n)", "").split("\n" + Pattern.quote(PROMPT));
             for (String run : List.of(runs).subList(1, runs.length)) {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /**
  * What an answer has to look like: text in which {@code <n>} stands for a number and {@code <text>}
- * for anything up to the end of the line.
+ * for anything up to the end of the line. {@code <8 bytes>} matches any eight bytes.
  *
  * <p>In JSON the same words stand for values, and {@code "<any>"} for every value. An answer may
  * have more keys than its form; an array may have more elements if the form's one ends with {@code
@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 final class ReplyPattern {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Pattern PLACEHOLDER = Pattern.compile("<(n|text)>");
+    private static final Pattern PLACEHOLDER = Pattern.compile("<(n|text|(\\d+) bytes)>");
 
     private ReplyPattern() {}
 
@@ -39,7 +39,12 @@ final class ReplyPattern {
         int done = 0;
         while (placeholder.find()) {
             pattern.append(Pattern.quote(form.substring(done, placeholder.start())));
-            pattern.append(placeholder.group(1).equals("n") ? "\\d+" : "[^\n]*");
+            pattern.append(
+                    switch (placeholder.group(1)) {
+                        case "n" -> "\\d+";
+                        case "text" -> "[^\n]*";
+                        default -> "(?s:.{" + placeholder.group(2) + "})";
+                    });
             done = placeholder.end();
         }
         return Pattern.compile(pattern.append(Pattern.quote(form.substring(done))).toString());

@@ -13,6 +13,8 @@ class ReplyPatternTest {
         assertThat(ReplyPattern.fault("OK <n> 0", "OK 17 1")).isNotEmpty();
         assertThat(ReplyPattern.fault("OK <n> 0", "OK x 0")).isNotEmpty();
         assertThat(ReplyPattern.fault("OK", "OK ")).isNotEmpty();
+        assertThat(ReplyPattern.fault("OK <2 bytes>x", "OK \n\0x")).isEmpty();
+        assertThat(ReplyPattern.fault("OK <2 bytes>x", "OK \0x")).isNotEmpty();
         assertThat(ReplyPattern.fault("ERR GONE <text>", "ERR GONE whatever (it says)")).isEmpty();
         assertThat(ReplyPattern.fault("ERR GONE <text>", "ERR NO_TOPIC whatever")).isNotEmpty();
     }

@@ -12,14 +12,17 @@ import java.util.regex.Pattern;
 /**
  * Bodies of frames as a person writes them: {@code <entry hello>} is one entry of a batch with its
  * length, {@code <9 entries>} are nine of one letter, {@code <0x00ff>} are bytes, and {@code <>} is
- * nothing, where a line would else end with a space.
+ * nothing, where a line would else end with a space. {@code <receipt 1 4 2 hello>} is an entry that
+ * starts with a receipt: segment 1, offset 4, second delivery. Inside an entry, {@code \n} is a
+ * line feed.
  *
  * <p>Made into text in which each character is one byte.
  */
 final class WireText {
 
     private static final Pattern WRITTEN =
-            Pattern.compile("<(entry ([^>]*)|(\\d+) entries|0x([0-9a-f]+)|)>");
+            Pattern.compile(
+                    "<(entry ([^>]*)|(\\d+) entries|0x([0-9a-f]+)|receipt (\\d+) (\\d+) (\\d+) ?([^>]*)|)>");
 
     private WireText() {}
 
@@ -30,7 +33,17 @@ final class WireText {
 
     private static String meant(java.util.regex.MatchResult found) {
         if (found.group(2) != null) {
-            return withLength(found.group(2));
+            return withLength(found.group(2).replace("\\n", "\n"));
+        }
+        if (found.group(5) != null) {
+            byte[] receipt =
+                    ByteBuffer.allocate(16)
+                            .putInt(Integer.parseInt(found.group(5)))
+                            .putLong(Long.parseLong(found.group(6)))
+                            .putInt(Integer.parseInt(found.group(7)))
+                            .array();
+            return withLength(
+                    new String(receipt, ISO_8859_1) + found.group(8).replace("\\n", "\n"));
         }
         if (found.group(3) != null) {
             return withLength("x").repeat(Integer.parseInt(found.group(3)));

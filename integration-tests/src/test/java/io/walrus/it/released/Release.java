@@ -1,0 +1,49 @@
+package io.walrus.it.released;
+
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The released versions, oldest first, each named after its commit. The files in {@code
+ * released/COMMIT} describe what a release added to the earlier ones.
+ */
+public enum Release {
+    B1F7DEC,
+    EE2936D;
+
+    /** Returns the abbreviated hash of the released commit. */
+    public String commit() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the path of one of this release's files, such as {@code wire.txt}. */
+    public Path file(String name) {
+        try {
+            return Path.of(Release.class.getResource("/released/" + commit()).toURI())
+                    .resolve(name);
+        } catch (URISyntaxException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Returns the lines of this release's file, without comments and blank lines. */
+    List<String> lines(String name) throws IOException {
+        return Files.readAllLines(file(name)).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+    }
+
+    /** Returns the {@link #lines} of every release's file of that name. */
+    static List<String> allLines(String name) throws IOException {
+        var lines = new ArrayList<String>();
+        for (Release release : values()) {
+            lines.addAll(release.lines(name));
+        }
+        return lines;
+    }
+}
