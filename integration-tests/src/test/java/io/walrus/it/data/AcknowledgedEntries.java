@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * What the nodes of a directory have acknowledged: the JSON beside it.
@@ -13,11 +14,26 @@ import java.util.Map;
  * @param members how many nodes there are
  * @param topics by name
  * @param numbered the numbered appends, all to one topic
+ * @param groups the groups; the files of {@code b1f7dec} omit this and the following components
+ * @param trimmed topics that lost segments to retention
+ * @param replicas how many replicas each topic has
  */
-record AcknowledgedEntries(int members, Map<String, Topic> topics, List<Numbered> numbered) {
+record AcknowledgedEntries(
+        int members,
+        Map<String, Topic> topics,
+        List<Numbered> numbered,
+        List<Group> groups,
+        List<Trimmed> trimmed,
+        Map<String, Integer> replicas) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+
+    AcknowledgedEntries {
+        groups = Objects.requireNonNullElse(groups, List.of());
+        trimmed = Objects.requireNonNullElse(trimmed, List.of());
+        replicas = Objects.requireNonNullElse(replicas, Map.of());
+    }
 
     /**
      * @param entries by place, such as {@code 2 0}, in their order
@@ -49,6 +65,32 @@ record AcknowledgedEntries(int members, Map<String, Topic> topics, List<Numbered
             return "FIND %s %d %d %d".formatted(topic, segment, producer, sequence);
         }
     }
+
+    /**
+     * A group with work in progress. Nothing here depends on the clock, because the files are
+     * opened at any later time.
+     *
+     * @param state the values in the reply to GROUP
+     * @param held the entries that a worker had taken and not yet acknowledged
+     * @param waiting the entries that no worker had, because they were new or blocked by their key
+     * @param dead the entries that had become dead letters and were not redriven
+     */
+    record Group(
+            String topic,
+            String name,
+            Map<String, Object> state,
+            List<Delivery> held,
+            List<Delivery> waiting,
+            List<Delivery> dead) {}
+
+    /**
+     * A topic whose retention rule is {@code unread}, held back by the cursor {@code reader}.
+     *
+     * @param firstSegment the first segment that is left
+     * @param removed how many entries retention had removed
+     * @param entries the remaining entries by place
+     */
+    record Trimmed(String topic, int firstSegment, int removed, Map<String, String> entries) {}
 
     /** An entry of a request with several, of up to 127 bytes of ASCII. */
     static String withLength(String entry) {

@@ -125,12 +125,34 @@ final class ClusterProcesses implements AutoCloseable {
         return reply;
     }
 
+    /**
+     * Adds the entries of a segment to the map, by place, and returns the reply that ended them.
+     */
+    String fetchSegment(String topic, int segment, Map<String, String> found) throws IOException {
+        for (int offset = 0; ; offset++) {
+            String reply =
+                    askUntilThereIsALeader(
+                            segment + offset, "FETCH %s %d %d".formatted(topic, segment, offset));
+            String next = "OK " + (offset + 1) + " ";
+            if (!reply.startsWith(next)) {
+                return reply;
+            }
+            found.put(segment + " " + offset, reply.substring(next.length()));
+        }
+    }
+
     int count() {
         return nodes.size();
     }
 
     void kill() {
         nodes.forEach(NodeUnderTest::kill);
+    }
+
+    /** Kills the node with the highest id, and sends no more requests to it. */
+    void killOne() throws IOException {
+        wires.remove(wires.size() - 1).close();
+        nodes.get(wires.size()).kill();
     }
 
     /** SIGTERM to all of them at once. */

@@ -1,29 +1,36 @@
 package io.walrus.it.data;
 
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.it.data.AcknowledgedEntries.Group;
 import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
+import io.walrus.it.data.AcknowledgedEntries.Trimmed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes start on what released ones wrote before they were killed, with all of it, and go on. */
+/** Today's nodes open the directories of released nodes, find everything in them, and continue. */
 @Tag("exhaustive")
 class ReleasedNodesTest {
 
@@ -36,7 +43,13 @@ class ReleasedNodesTest {
     private int asked;
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.1.0/one-node", "0.1.0/three-nodes"})
+    @ValueSource(
+            strings = {
+                "b1f7dec/one-node",
+                "b1f7dec/three-nodes",
+                "ee2936d/three-nodes-killed",
+                "ee2936d/three-nodes-stopped"
+            })
     void everythingThatWasAcknowledgedIsThereAndGoesOn(String name)
             throws IOException, URISyntaxException {
         AcknowledgedEntries promised = unpack(name);
@@ -45,6 +58,7 @@ class ReleasedNodesTest {
                 .forEach((topic, was) -> entries.put(topic, new LinkedHashMap<>(was.entries())));
         try (ClusterProcesses started = ClusterProcesses.start(dir, promised.members())) {
             members = started;
+            checkTopics(promised);
             checkEntries(entries);
             for (Map.Entry<String, Topic> topic : promised.topics().entrySet()) {
                 checkCursors(topic.getKey(), topic.getValue());
@@ -52,6 +66,12 @@ class ReleasedNodesTest {
             }
             for (Numbered append : promised.numbered()) {
                 checkStoredOnce(append);
+            }
+            for (Group group : promised.groups()) {
+                finishTheWork(group);
+            }
+            for (Trimmed topic : promised.trimmed()) {
+                checkRetentionContinues(topic);
             }
             checkEntries(entries);
             for (String topic : entries.keySet()) {
@@ -64,12 +84,24 @@ class ReleasedNodesTest {
         }
         try (ClusterProcesses again = ClusterProcesses.start(dir, promised.members())) {
             members = again;
+            checkTopics(promised);
             checkEntries(entries);
             for (String topic : entries.keySet()) {
                 for (int n = 0; n < members.count(); n++) {
                     assertThat(ask("GET " + topic)).isEqualTo("OK after the upgrade " + n);
                 }
                 assertThat(ask("GET " + topic)).isEqualTo("EMPTY");
+            }
+            for (Group group : promised.groups()) {
+                assertThat(valuesOf(takeAll(group)))
+                        .containsExactly(
+                                "after the upgrade 0",
+                                "after the upgrade 1",
+                                "after the upgrade 2");
+            }
+            if (!promised.replicas().isEmpty()) {
+                members.killOne();
+                eventually(() -> checkEntries(entries));
             }
         }
     }
@@ -90,33 +122,34 @@ class ReleasedNodesTest {
                 Path.of(ReleasedNodesTest.class.getResource("/data/" + name + ".json").toURI()));
     }
 
+    private void checkTopics(AcknowledgedEntries promised) throws IOException {
+        var expected = new ArrayList<String>(promised.topics().keySet());
+        promised.trimmed().forEach(trimmed -> expected.add(trimmed.topic()));
+        assertThat(JSON.readValue(ask("TOPICS"), String[].class))
+                .containsExactlyInAnyOrderElementsOf(expected);
+        for (Map.Entry<String, Integer> topic : promised.replicas().entrySet()) {
+            eventually(
+                    () -> {
+                        JsonNode state = state(topic.getKey());
+                        assertThat(state.get("replicas_wanted").asInt())
+                                .isEqualTo(topic.getValue());
+                        assertThat(state.get("missing_replicas")).as(state.toString()).isEmpty();
+                    });
+        }
+    }
+
     /** Every topic has exactly these entries, at these places. */
     private void checkEntries(Map<String, Map<String, String>> expected) throws IOException {
-        List<String> topics = new ArrayList<>();
-        JSON.readTree(ask("TOPICS")).forEach(topic -> topics.add(topic.asText()));
-        assertThat(topics).containsExactlyInAnyOrderElementsOf(expected.keySet());
         for (Map.Entry<String, Map<String, String>> topic : expected.entrySet()) {
             var found = new LinkedHashMap<String, String>();
             String end = "EMPTY";
             for (int segment = 1; end.equals("EMPTY"); segment++) {
-                end = fetchSegment(topic.getKey(), segment, found);
+                end = members.fetchSegment(topic.getKey(), segment, found);
             }
             assertThat(end).startsWith("ERR NO_SEGMENT");
             assertThat(List.copyOf(found.entrySet()))
                     .as(topic.getKey())
                     .isEqualTo(List.copyOf(topic.getValue().entrySet()));
-        }
-    }
-
-    private String fetchSegment(String topic, int segment, Map<String, String> found)
-            throws IOException {
-        for (int offset = 0; ; offset++) {
-            String reply = ask("FETCH %s %d %d".formatted(topic, segment, offset));
-            String next = "OK " + (offset + 1) + " ";
-            if (!reply.startsWith(next)) {
-                return reply;
-            }
-            found.put(segment + " " + offset, reply.substring(next.length()));
         }
     }
 
@@ -130,8 +163,7 @@ class ReleasedNodesTest {
             assertThat(ask("COMMIT " + name + last)).isEqualTo("OK");
             assertThat(ask("CURSOR " + name.strip())).isEqualTo("OK " + last);
         }
-        assertThat(JSON.readTree(ask("STATE " + topic)).get("reads").asText())
-                .isEqualTo(was.reads());
+        assertThat(state(topic).get("reads").asText()).isEqualTo(was.reads());
     }
 
     /** GET goes on where it stood. */
@@ -149,6 +181,92 @@ class ReleasedNodesTest {
         assertThat(reply.startsWith(ClusterProcesses.NO_LEADER) ? ask(append.find()) : reply)
                 .as("%s again", append)
                 .isEqualTo("OK " + append.place());
+    }
+
+    /**
+     * Acknowledges one held entry and gives back the others, both with the receipts from before the
+     * upgrade. Exactly the unfinished entries must follow, and after a redrive the dead letters.
+     */
+    private void finishTheWork(Group group) throws IOException {
+        String name = group.topic() + " " + group.name();
+        assertThat(
+                        JSON.readValue(
+                                ask("GROUP " + name), new TypeReference<Map<String, Object>>() {}))
+                .containsAllEntriesOf(group.state());
+        assertThat(ask("ACK " + name + " 1 " + group.held().get(0).receipt(""))).isEqualTo("OK");
+        var unfinished = new ArrayList<Delivery>(group.waiting());
+        for (Delivery held : group.held().subList(1, group.held().size())) {
+            assertThat(ask("GIVEBACK " + name + " 0 1 " + held.receipt("(unhandled)")))
+                    .startsWith("OK");
+            unfinished.add(held.again());
+        }
+        List<Delivery> taken = takeAll(group);
+        assertThat(taken).containsExactlyInAnyOrderElementsOf(unfinished);
+        if (group.state().get("by_key").equals(true)) {
+            assertThat(byKey(taken)).allSatisfy((key, values) -> assertThat(values).isSorted());
+        }
+        assertThat(JSON.readTree(ask("REDRIVE " + name)).get("returned").asInt())
+                .isEqualTo(group.dead().size());
+        assertThat(takeAll(group)).isEqualTo(group.dead());
+    }
+
+    private List<Delivery> takeAll(Group group) throws IOException {
+        String name = group.topic() + " " + group.name();
+        var all = new ArrayList<Delivery>();
+        while (true) {
+            List<Delivery> taken = Delivery.parse(ask("TAKE " + name + " 100 100000 600000 0"));
+            if (taken.isEmpty()) {
+                return all;
+            }
+            if (group.state().get("by_key").equals(true)) {
+                assertThat(byKey(taken)).hasSameSizeAs(taken);
+            }
+            for (Delivery one : taken) {
+                assertThat(ask("ACK " + name + " 1 " + one.receipt(""))).isEqualTo("OK");
+            }
+            all.addAll(taken);
+        }
+    }
+
+    /** Groups the values by their first line, which holds the key. */
+    private static Map<String, List<String>> byKey(List<Delivery> taken) {
+        return valuesOf(taken).stream().collect(groupingBy(value -> value.split("\n")[0]));
+    }
+
+    private static List<String> valuesOf(List<Delivery> taken) {
+        return taken.stream().map(Delivery::value).toList();
+    }
+
+    private void checkRetentionContinues(Trimmed was) throws IOException {
+        String topic = was.topic();
+        JsonNode state = state(topic);
+        assertThat(state.get("retention").asText()).isEqualTo("unread");
+        assertThat(state.get("first_segment").asInt()).isEqualTo(was.firstSegment());
+        int removed = 0;
+        for (JsonNode count : state.get("removed_segments")) {
+            removed += count.asInt();
+        }
+        assertThat(removed).isEqualTo(was.removed());
+        assertThat(ask("FETCH " + topic + " 1 0")).startsWith("ERR GONE");
+        var found = new LinkedHashMap<String, String>();
+        for (int segment = was.firstSegment();
+                segment <= state.get("current_segment").asInt();
+                segment++) {
+            members.fetchSegment(topic, segment, found);
+        }
+        assertThat(found).isEqualTo(was.entries());
+
+        int next = was.firstSegment() + 1;
+        assertThat(ask("COMMIT " + topic + " reader " + next + " 0")).isEqualTo("OK");
+        eventually(() -> assertThat(state(topic).get("first_segment").asInt()).isEqualTo(next));
+    }
+
+    private JsonNode state(String topic) throws IOException {
+        return JSON.readTree(ask("STATE " + topic));
+    }
+
+    private static void eventually(ThrowingRunnable check) {
+        await().atMost(Duration.ofSeconds(90)).pollInSameThread().untilAsserted(check);
     }
 
     private String placeOf(String append) throws IOException {

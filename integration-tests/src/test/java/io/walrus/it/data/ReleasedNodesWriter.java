@@ -1,39 +1,58 @@
 package io.walrus.it.data;
 
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.it.data.AcknowledgedEntries.Group;
 import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
+import io.walrus.it.data.AcknowledgedEntries.Trimmed;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the directories in {@code data/}, each with a JSON that says what is in it, by the nodes
- * of a release that are killed at the end. Run it once for each release that changes what is
- * stored, with its jar as {@code DIR/node/target/walrus.jar}:
+ * Writes the directories in {@code data/}, each with a JSON file that describes its content. The
+ * nodes are killed in one run and stopped cleanly in another. Run it once for each release that
+ * changes what is stored, with the release's jar as {@code DIR/node/target/walrus.jar}:
  *
  * <pre>
- * java -Dwalrus.root=DIR -cp DIR/node/target/walrus.jar:integration-tests/target/test-classes \
- *     io.walrus.it.data.ReleasedNodesWriter integration-tests/src/test/resources/data/VERSION</pre>
+ * java -Dwalrus.root=DIR -cp DIR/node/target/walrus.jar:TEST_CLASS_PATH \
+ *     io.walrus.it.data.ReleasedNodesWriter integration-tests/src/test/resources/data/COMMIT</pre>
+ *
+ * <p>It also writes {@code state.json}, the content of a metadata snapshot of such a cluster; move
+ * it to the resources of {@code MetadataCodecTest}. A whole directory with a snapshot would contain
+ * a Raft log of 3.5 MB for each node.
  */
 final class ReleasedNodesWriter {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long PRODUCER = 4711;
+    private static final int NODES = 3;
+    private static final Duration WAIT = Duration.ofSeconds(90);
 
     private final Path dir;
     private final ClusterProcesses members;
     private final Map<String, Topic> topics = new LinkedHashMap<>();
     private final List<Numbered> numbered = new ArrayList<>();
+    private final List<Group> groups = new ArrayList<>();
+    private final List<Trimmed> trimmed = new ArrayList<>();
+    private final Map<String, Integer> replicas = new TreeMap<>();
     private int asked;
 
     private ReleasedNodesWriter(Path dir, ClusterProcesses members) {
@@ -43,29 +62,45 @@ final class ReleasedNodesWriter {
 
     public static void main(String[] args) throws IOException {
         Path to = Files.createDirectories(Path.of(args[0]));
-        write(1, to, "one-node");
-        write(3, to, "three-nodes");
+        write(to, "three-nodes-killed", ClusterProcesses::kill);
+        write(to, "three-nodes-stopped", ClusterProcesses::stop);
+        writeSnapshot(to.resolve("state.json"));
     }
 
-    private static void write(int count, Path to, String name) throws IOException {
+    private static void write(Path to, String name, Consumer<ClusterProcesses> end)
+            throws IOException {
         Path dir = Files.createTempDirectory(name);
-        try (ClusterProcesses members = ClusterProcesses.start(dir, count)) {
+        try (ClusterProcesses members = ClusterProcesses.start(dir, NODES)) {
             var writer = new ReleasedNodesWriter(dir, members);
             writer.writeAll();
-            members.kill();
-            new AcknowledgedEntries(count, writer.topics, writer.numbered)
+            end.accept(members);
+            new AcknowledgedEntries(
+                            NODES,
+                            writer.topics,
+                            writer.numbered,
+                            writer.groups,
+                            writer.trimmed,
+                            writer.replicas)
                     .write(to.resolve(name + ".json"));
         }
         pack(dir, to.resolve(name + ".zip"));
     }
 
+    private static void writeSnapshot(Path to) throws IOException {
+        Path dir = Files.createTempDirectory("snapshot");
+        try (ClusterProcesses members = ClusterProcesses.start(dir, NODES)) {
+            var writer = new ReleasedNodesWriter(dir, members);
+            writer.writeAll();
+            String snapshot = Files.readString(writer.moveCursorsUntilThereIsASnapshot());
+            // The first line is the header with the checksum.
+            Files.writeString(to, snapshot.split("\n", 2)[1]);
+        }
+    }
+
     private void writeAll() throws IOException {
+        expect("OK", "KEEPALL bytes=1000000000000");
         expect("OK", "REGISTER gone");
         placeOf("APPEND gone never seen again");
-        if (members.count() == 1) {
-            // That many changes are 3.5 MB for each member: one directory with them is enough.
-            moveCursorsUntilThereIsASnapshot();
-        }
         expect("OK", "DELETE gone");
 
         expect("OK", "REGISTER new");
@@ -105,27 +140,175 @@ final class ReleasedNodesWriter {
             expect("OK", "COMMIT events " + cursor.getKey() + " " + cursor.getValue());
         }
         topics.put("events", new Topic(events, taken, cursors, "at-least-once"));
+
+        writeGroupWithDeadLetters();
+        writeGroupByKey();
+        writeTrimmed();
+        expect("OK", "REPLICAS once 2");
+        for (String topic : topics.keySet()) {
+            int wanted = topic.equals("once") ? 2 : NODES;
+            replicas.put(topic, wanted);
+            await().atMost(WAIT)
+                    .until(
+                            () -> state(topic),
+                            state ->
+                                    state.get("replicas_wanted").asInt() == wanted
+                                            && state.get("missing_replicas").isEmpty());
+        }
+    }
+
+    /** Leaves entries that are done, held, redelivered, redriven, dead and new. */
+    private void writeGroupWithDeadLetters() throws IOException {
+        List<Delivery> all =
+                writeTopic("jobs", IntStream.range(0, 14).mapToObj(n -> "job " + n).toList());
+        expect("OK", "GROUPSET jobs deleted 1 0 0 letters");
+        expect("OK", "GROUPDEL jobs deleted");
+        expect("OK", "GROUPSET jobs billing 1 0 2 letters");
+        String group = "jobs billing";
+        take(group, all.subList(0, 8));
+        for (int done : List.of(0, 1, 5)) {
+            expect("OK", "ACK " + group + " 1 " + all.get(done).receipt(""));
+        }
+        expect("OK", "EXTEND " + group + " 600000 1 " + all.get(2).receipt(""));
+        Delivery redelivered = retake(group, all.get(3));
+        Delivery redriven = all.get(4);
+        makeDeadLetter(group, redriven, 0);
+        expect("{\"returned\":1}", "REDRIVE " + group);
+        take(group, List.of(redriven));
+        Delivery dead = all.get(6);
+        makeDeadLetter(group, dead, 1);
+        // The holds will have expired when the files are opened, which must not add dead letters.
+        expect("OK", "GROUPSET jobs billing 1 0 5 letters");
+        topics.put("letters", new Topic(fetchAll("letters"), 0, Map.of(), "as-node"));
+        addGroup(
+                "jobs",
+                "billing",
+                List.of(all.get(2), redelivered, redriven, all.get(7)),
+                all.subList(8, all.size()),
+                List.of(dead));
+    }
+
+    /** Leaves one entry of each key held, which blocks the later ones. */
+    private void writeGroupByKey() throws IOException {
+        List<Delivery> all =
+                writeTopic(
+                        "keyed",
+                        IntStream.range(0, 9)
+                                .mapToObj(
+                                        n ->
+                                                "{\"codec\":\"buffer\",\"key\":\"k%d\"}\nstep %d"
+                                                        .formatted(n % 3, n))
+                                .toList());
+        expect("OK", "GROUPKEY keyed packing 1 0 0 letters");
+        take("keyed packing", all.subList(0, 3));
+        expect("EMPTY", "TAKE keyed packing 100 100000 600000 0");
+        addGroup("keyed", "packing", all.subList(0, 3), all.subList(3, all.size()), List.of());
+    }
+
+    /** Returns the first delivery of each entry. */
+    private List<Delivery> writeTopic(String topic, List<String> values) throws IOException {
+        expect("OK", "REGISTER " + topic);
+        var entries = new LinkedHashMap<String, String>();
+        var deliveries = new ArrayList<Delivery>();
+        for (String value : values) {
+            String place = placeOf("APPEND " + topic + " " + value);
+            entries.put(place, value);
+            String[] numbers = place.split(" ");
+            deliveries.add(
+                    new Delivery(
+                            Integer.parseInt(numbers[0]), Long.parseLong(numbers[1]), 1, value));
+        }
+        topics.put(topic, new Topic(entries, 0, Map.of(), "as-node"));
+        return deliveries;
+    }
+
+    private void take(String group, List<Delivery> expected) throws IOException {
+        for (Delivery next : expected) {
+            List<Delivery> taken = Delivery.parse(ask("TAKE " + group + " 1 100000 600000 5000"));
+            if (!taken.equals(List.of(next))) {
+                throw new IOException("expected %s from %s, got %s".formatted(next, group, taken));
+            }
+        }
+    }
+
+    private Delivery retake(String group, Delivery held) throws IOException {
+        expect("OK", "GIVEBACK " + group + " 0 1 " + held.receipt("busy"));
+        take(group, List.of(held.again()));
+        return held.again();
+    }
+
+    /** Gives an entry back twice, which makes it the dead letter at the given offset. */
+    private void makeDeadLetter(String group, Delivery held, int offset) throws IOException {
+        expect("OK", "GIVEBACK " + group + " 0 1 " + retake(group, held).receipt("card refused"));
+        await().atMost(WAIT).until(() -> ask("FETCH letters 1 " + offset).startsWith("OK "));
+        await().atMost(WAIT)
+                .until(() -> JSON.readTree(ask("GROUP " + group)).get("dead_letters").asInt() == 1);
+    }
+
+    private void addGroup(
+            String topic,
+            String name,
+            List<Delivery> held,
+            List<Delivery> waiting,
+            List<Delivery> dead)
+            throws IOException {
+        Map<String, Object> state =
+                JSON.readValue(ask("GROUP " + topic + " " + name), new TypeReference<>() {});
+        state.keySet().removeAll(List.of("taken", "overdue", "oldest_millis"));
+        groups.add(new Group(topic, name, state, held, waiting, dead));
+    }
+
+    private void writeTrimmed() throws IOException {
+        expect("OK", "REGISTER clicks");
+        for (int n = 0; n < 12; n++) {
+            placeOf("APPEND clicks click " + n);
+            if (n % 3 == 2) {
+                expect("OK", "ROLL clicks");
+            }
+        }
+        expect("OK", "COMMIT clicks reader 3 1");
+        expect("OK", "KEEP clicks unread");
+        await().atMost(WAIT).until(() -> state("clicks").get("first_segment").asInt() == 3);
+        trimmed.add(new Trimmed("clicks", 3, 6, fetchAll("clicks")));
+    }
+
+    private Map<String, String> fetchAll(String topic) throws IOException {
+        var entries = new LinkedHashMap<String, String>();
+        JsonNode state = state(topic);
+        for (int segment = state.get("first_segment").asInt();
+                segment <= state.get("current_segment").asInt();
+                segment++) {
+            members.fetchSegment(topic, segment, entries);
+        }
+        return entries;
+    }
+
+    private JsonNode state(String topic) throws IOException {
+        return JSON.readTree(ask("STATE " + topic));
     }
 
     /** A member takes a snapshot of the metadata after 10,000 changes. */
-    private void moveCursorsUntilThereIsASnapshot() throws IOException {
-        for (int round = 0; !hasSnapshot(); round++) {
-            if (round > 60) {
+    private Path moveCursorsUntilThereIsASnapshot() throws IOException {
+        for (int round = 0; snapshot().isEmpty(); round++) {
+            if (round > 1_500) {
                 throw new IOException("expected a snapshot of the metadata below " + dir);
             }
             var moves = new ArrayList<String>();
-            for (int cursor = 0; cursor < 500; cursor++) {
+            for (int cursor = 0; cursor < 20; cursor++) {
                 moves.add(
-                        "SEEK gone cursor%d 1 %d 1 %d"
+                        "SEEK jobs cursor%d 1 %d 1 %d"
                                 .formatted(cursor, round % 2, (round + 1) % 2));
             }
             members.askAll(moves);
         }
+        return snapshot().orElseThrow();
     }
 
-    private boolean hasSnapshot() throws IOException {
-        try (Stream<Path> files = Files.walk(dir)) {
-            return files.anyMatch(file -> file.getFileName().toString().startsWith("snapshot_"));
+    private Optional<Path> snapshot() throws IOException {
+        try (Stream<Path> found = Files.list(dir.resolve("node1/metadata/snapshots"))) {
+            return found.filter(file -> file.getFileName().toString().startsWith("snapshot_"))
+                    .findAny()
+                    .map(snapshot -> snapshot.resolve("state"));
         }
     }
 
@@ -147,7 +330,7 @@ final class ReleasedNodesWriter {
     /** To the segment that is open; one that changes hands has taken nothing. */
     private Numbered appendNumbered(long sequence, String entry) throws IOException {
         while (true) {
-            int segment = JSON.readTree(ask("STATE once")).get("current_segment").asInt();
+            int segment = state("once").get("current_segment").asInt();
             var append = new Numbered("once", segment, PRODUCER, sequence, entry, "");
             String reply = members.ask(asked++, append.append());
             if (reply.startsWith("OK ")) {

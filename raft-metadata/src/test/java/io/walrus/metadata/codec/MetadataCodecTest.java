@@ -76,6 +76,22 @@ final class MetadataCodecTest {
         }
     }
 
+    /** Nodes compare hashes of these bytes, so every release must write the same ones. */
+    @Test
+    void snapshotWithReplicasRetentionAndGroupsIsWrittenAsReleased() throws IOException {
+        try (InputStream released =
+                getClass().getResourceAsStream("/format-1/state-level-4.json")) {
+            byte[] before = released.readAllBytes();
+            ClusterMetadata state = codec.decodeState(before);
+            assertThat(state.featureLevel()).isEqualTo(4);
+            assertThat(state.topic("events").orElseThrow().segments())
+                    .allSatisfy(segment -> assertThat(segment.replicas()).hasSize(3));
+            assertThat(codec.encodeState(state))
+                    .asString(StandardCharsets.UTF_8)
+                    .isEqualTo(new String(before, StandardCharsets.UTF_8));
+        }
+    }
+
     /** The hash is taken of these bytes, and compared with a state that came by an old snapshot. */
     @Test
     void stateInWhichNobodyDrainsIsWrittenAsBeforeThereWasDraining() {
