@@ -64,7 +64,7 @@ public final class RecordedClients implements AutoCloseable {
     /**
      * @param keys how many keys their values have among them; 0 for values without one
      */
-    RecordedClients(
+    public RecordedClients(
             FaultyCluster cluster, HistoryRecorder recorder, List<String> topics, int keys) {
         this.cluster = cluster;
         this.recorder = recorder;

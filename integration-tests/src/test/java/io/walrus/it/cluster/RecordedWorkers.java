@@ -28,7 +28,7 @@ import java.util.function.IntSupplier;
  * Workers that share the entries of some topics, the first of them in order by key, and record what
  * they get. Now and then one forgets its entries or gives them back.
  */
-final class RecordedWorkers implements AutoCloseable {
+public final class RecordedWorkers implements AutoCloseable {
 
     static final String GROUP = "workers";
     private static final int REQUEST_MILLIS = 10_000;
@@ -48,7 +48,7 @@ final class RecordedWorkers implements AutoCloseable {
     private final AtomicInteger done = new AtomicInteger();
     private final List<Thread> threads = new ArrayList<>();
 
-    RecordedWorkers(
+    public RecordedWorkers(
             FaultyCluster cluster,
             HistoryRecorder recorder,
             List<String> topics,
@@ -60,7 +60,7 @@ final class RecordedWorkers implements AutoCloseable {
     }
 
     /** Creates the groups, and begins. */
-    void start(long seed) {
+    public void start(long seed) {
         for (String topic : topics) {
             boolean isByKey = topic.equals(topics.get(0));
             await(
@@ -143,11 +143,11 @@ final class RecordedWorkers implements AutoCloseable {
     }
 
     /** How many entries were acknowledged so far. */
-    int done() {
+    public int done() {
         return done.get();
     }
 
-    void end() {
+    public void end() {
         ended.set(true);
         for (Thread thread : threads) {
             try {
@@ -159,7 +159,7 @@ final class RecordedWorkers implements AutoCloseable {
     }
 
     /** Does what is left, until the groups say that nothing is; then looks at the dead letters. */
-    void finish() {
+    public void finish() {
         for (String topic : topics) {
             int number = clients.getAsInt();
             long endNanos = System.nanoTime() + FINISH_NANOS_MAX;

@@ -1,5 +1,6 @@
 package io.walrus.it.upgrade;
 
+import io.walrus.it.released.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,18 +17,17 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * The runnable jar of the released version, built from its commit.
+ * The runnable jar of a released version, built from its commit.
  *
  * <p>That takes Maven half a minute of a processor, so it is done once for each clone. The jar is
  * kept in a directory which {@code mvn clean} leaves alone and which tells git to ignore it; remove
  * it to have it built again. Where it cannot be built, since the history or an artifact is out of
  * reach, the test that asks is skipped, and says so.
  *
- * <p>{@code -Dwalrus.released.jar=FILE} takes another jar instead.
+ * <p>{@code -Dwalrus.released.jar.COMMIT=FILE} takes another jar instead.
  */
 final class ReleasedJar {
 
-    private static final String COMMIT = "b1f7dec";
     private static final Path MODULE =
             Path.of(System.getProperty("walrus.root", ".."), "integration-tests")
                     .toAbsolutePath()
@@ -48,24 +48,25 @@ final class ReleasedJar {
     private ReleasedJar() {}
 
     /** Builds it if need be; skips the test if that cannot be done here. */
-    static Path path() throws IOException {
-        String given = System.getProperty("walrus.released.jar");
+    static Path path(Release release) throws IOException {
+        String commit = release.commit();
+        String given = System.getProperty("walrus.released.jar." + commit);
         if (given != null) {
             return Path.of(given).toRealPath();
         }
-        Path jar = HOME.resolve(COMMIT).resolve("walrus.jar");
+        Path jar = HOME.resolve(commit).resolve("walrus.jar");
         if (!Files.exists(jar)) {
-            build(jar);
+            build(commit, jar);
         }
         return jar;
     }
 
-    private static void build(Path jar) throws IOException {
+    private static void build(String commit, Path jar) throws IOException {
         Path target = Files.createDirectories(MODULE.resolve("target"));
         Path work = Files.createTempDirectory(target, "released-");
         try {
-            unpackSource(work);
-            runMaven(work);
+            unpackSource(commit, work);
+            runMaven(commit, work);
             Files.createDirectories(jar.getParent());
             Files.writeString(HOME.resolve(".gitignore"), "*\n");
             // All at once: whoever finds the file finds it whole.
@@ -76,15 +77,15 @@ final class ReleasedJar {
     }
 
     /** An archive, and not a worktree, which git would go on listing. */
-    private static void unpackSource(Path work) throws IOException {
+    private static void unpackSource(String commit, Path work) throws IOException {
         Path zip = work.resolve("source.zip");
         Ended git =
                 run(
                         MODULE.getParent(),
                         Map.of(),
-                        List.of("git", "archive", "--format=zip", "--output=" + zip, COMMIT));
+                        List.of("git", "archive", "--format=zip", "--output=" + zip, commit));
         if (git.exitCode() != 0) {
-            skip("git has no commit " + COMMIT + " here (a shallow clone?): " + git.said());
+            skip("git has no commit " + commit + " here (a shallow clone?): " + git.said());
         }
         try (var in = new ZipInputStream(Files.newInputStream(zip))) {
             for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
@@ -100,7 +101,7 @@ final class ReleasedJar {
     }
 
     /** With the Maven and the local repository of the build that runs this test. */
-    private static void runMaven(Path work) throws IOException {
+    private static void runMaven(String commit, Path work) throws IOException {
         String home = System.getProperty("maven.home");
         var command = new ArrayList<String>();
         command.add(home == null ? "mvn" : Path.of(home, "bin", "mvn").toString());
@@ -113,12 +114,12 @@ final class ReleasedJar {
         command.add("package");
         Ended maven = run(work, SHORT_LIFE, command);
         if (maven.exitCode() != 0 && OUT_OF_REACH.matcher(maven.said()).find()) {
-            skip("Maven lacks an artifact to build " + COMMIT + ": " + maven.said());
+            skip("Maven lacks an artifact to build " + commit + ": " + maven.said());
         }
         if (maven.exitCode() != 0) {
             throw new IllegalStateException(
                     "expected %s to build, came exit code %d from %s: %s"
-                            .formatted(COMMIT, maven.exitCode(), command, maven.said()));
+                            .formatted(commit, maven.exitCode(), command, maven.said()));
         }
     }
 

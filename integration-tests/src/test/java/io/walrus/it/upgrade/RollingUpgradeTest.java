@@ -8,6 +8,7 @@ import io.walrus.it.cluster.FaultyCluster;
 import io.walrus.it.cluster.IdempotentClient;
 import io.walrus.it.cluster.MachineMonitor;
 import io.walrus.it.cluster.RecordedClients;
+import io.walrus.it.cluster.RecordedWorkers;
 import io.walrus.it.history.Defect;
 import io.walrus.it.history.History;
 import io.walrus.it.history.HistoryChecker;
@@ -22,6 +23,7 @@ import io.walrus.it.history.Place;
 import io.walrus.it.history.Violation;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
+import io.walrus.it.released.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,18 +33,24 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Three nodes of the released version are replaced one at a time by today's, and then by the
- * released ones again, while clients of both versions write and read. Two nodes are stopped as an
- * operator does it; the third one is killed, so that each version also opens what the other one
- * left behind in a hurry.
+ * Three nodes of a released version are replaced one at a time by today's, and then by the released
+ * ones again, while clients of both versions write and read. Two nodes are stopped as an operator
+ * does it; the third one is killed, so that each version also opens what the other one left behind
+ * in a hurry.
+ *
+ * <p>From {@code ee2936d} on, every segment has three replicas, and workers share the entries of
+ * both topics, one of them in order by key.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -57,6 +65,7 @@ class RollingUpgradeTest {
     private static final int ONCE_MILLIS = 120_000;
 
     private static final long ONCE_PAUSE_NANOS = 20_000_000;
+    private static final int KEYS = 20;
     private static final int STOPPED = 143;
     private static final List<String> TOPICS = List.of("apples", "pears");
 
@@ -76,11 +85,14 @@ class RollingUpgradeTest {
     private final HistoryRecorder recorder = new HistoryRecorder();
     private FaultyCluster cluster;
     private MachineMonitor machine;
+    private Runnable awaitWork = () -> {};
 
-    @Test
-    void nodesAreReplacedByTodaysAndBackWhileClientsOfBothVersionsWriteAndRead()
+    @ParameterizedTest
+    @EnumSource
+    void nodesAreReplacedByTodaysAndBackWhileClientsOfBothVersionsWriteAndRead(Release release)
             throws IOException, InterruptedException {
-        Path released = ReleasedJar.path();
+        boolean hasGroups = release != Release.B1F7DEC;
+        Path released = ReleasedJar.path(release);
         Path today = WalrusJar.path();
         for (Path jar : List.of(released, today)) {
             // The first command makes an archive of classes, which no node should have to wait for.
@@ -94,7 +106,15 @@ class RollingUpgradeTest {
             for (String topic : TOPICS) {
                 await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
             }
-            try (var load = new RecordedClients(cluster, recorder, TOPICS);
+            // The released client's process takes one line for each value, so these have no key.
+            var unkeyed = new AtomicInteger();
+            try (var load = new RecordedClients(cluster, recorder, TOPICS, hasGroups ? KEYS : 0);
+                    var workers =
+                            new RecordedWorkers(
+                                    cluster,
+                                    recorder,
+                                    hasGroups ? TOPICS : List.of(),
+                                    load::newClient);
                     var once =
                             new IdempotentClient(
                                     cluster,
@@ -108,26 +128,38 @@ class RollingUpgradeTest {
                                     addresses(),
                                     recorder,
                                     load.newClient(),
-                                    TOPICS.get(0),
-                                    load::newValue,
+                                    TOPICS.get(1),
+                                    () -> "r" + unkeyed.incrementAndGet(),
                                     ONCE_MILLIS)) {
+                workers.start(1);
                 load.start(1, 1, 1);
                 once.start(TOPICS, load::newClient);
+                if (hasGroups) {
+                    awaitWork = () -> awaitProgress(workers);
+                }
 
                 stopAndReplace(1, today);
                 killAndReplace(2, today);
                 stopAndReplace(3, today);
                 scan(released, load.newClient());
+                if (hasGroups) {
+                    workOnTheCommandLine(released, "old-script");
+                }
 
                 stopAndReplace(3, released);
                 killAndReplace(1, released);
                 stopAndReplace(2, released);
                 scan(today, load.newClient());
+                if (hasGroups) {
+                    workOnTheCommandLine(today, "new-script");
+                }
 
                 releasedClient.end();
                 once.end();
                 load.end();
+                workers.end();
                 load.finish();
+                workers.finish();
                 check(releasedClient.withoutRefused(recorder.history()));
                 assertThat(releasedClient.unknown()).as("left open by the old client").isEmpty();
                 assertThat(once.open()).as("appends left open by the new client").isZero();
@@ -142,11 +174,14 @@ class RollingUpgradeTest {
     }
 
     @Test
-    void upgradedClusterGetsReplicasOfWhatTheReleasedVersionWrote() throws IOException {
+    void upgradedClusterGetsReplicasOfWhatTheFirstReleaseWrote() throws IOException {
         String topic = TOPICS.get(0);
         try (var nodes =
                 FaultyCluster.start(
-                        3, dir, NodesUnderTest.smallSegments(50, 200), ReleasedJar.path())) {
+                        3,
+                        dir,
+                        NodesUnderTest.smallSegments(50, 200),
+                        ReleasedJar.path(Release.B1F7DEC))) {
             cluster = nodes;
             await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
             assertThat(cluster.ask(1, "PUT " + topic + " old")).isEqualTo("OK");
@@ -243,6 +278,7 @@ class RollingUpgradeTest {
         machine.begin();
         recorder.mustWork(what);
         awaitRound();
+        awaitWork.run();
         if (machine.longestMillis() > MachineMonitor.LEASE_SPARE_MILLIS) {
             tell("[WARN] this machine was too busy to judge failures after the " + what);
             recorder.withdrawMustWork();
@@ -295,6 +331,27 @@ class RollingUpgradeTest {
                             }
                         });
         return leaders;
+    }
+
+    private static void awaitProgress(RecordedWorkers workers) {
+        int before = workers.done();
+        await().atMost(WAIT).until(() -> workers.done() > before);
+    }
+
+    /** The command line of one version takes and acknowledges an entry at nodes of the other. */
+    private void workOnTheCommandLine(Path jar, String group) {
+        String topic = TOPICS.get(1);
+        for (String verb : List.of("create", "take")) {
+            WalrusJar.Result result =
+                    WalrusJar.run(jar, "group", verb, topic, group, "--addr", addresses());
+            assertThat(result.exitCode()).as(result.err()).isZero();
+        }
+        await().atMost(WAIT)
+                .until(
+                        () -> cluster.ask(1, "GROUP " + topic + " " + group),
+                        reply ->
+                                reply.startsWith("{")
+                                        && new JsonObject(reply).getLong("offset") == 1);
     }
 
     /** All entries, by the command line of one version, from nodes of the other one. */
