@@ -97,6 +97,8 @@
     <walrus.compiler>-XX:TieredStopAtLevel=1</walrus.compiler>
     <!-- Every seed, bit and interleaving of the proofs: the profile "thorough". -->
     <walrus.thorough>false</walrus.thorough>
+    <!-- Tests tagged "slow" run with the profiles "slow" and "thorough", and when -Dtest names them. -->
+    <excludedGroups>slow</excludedGroups>
   </properties>
 
   <!--
@@ -575,8 +577,20 @@
 
   <profiles>
     <profile>
+      <id>slow</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups />
+      </properties>
+    </profile>
+    <profile>
       <id>thorough</id>
       <properties>
+        <excludedGroups />
         <walrus.thorough>true</walrus.thorough>
         <walrus.compiler>-XX:+TieredCompilation</walrus.compiler>
       </properties>

@@ -205,6 +205,7 @@
       <!-- A hundred real power cuts, which needs root and xfs_io: node/docs/testing.md; an hour of the mix of faults. -->
       <id>soak</id>
       <properties>
+        <excludedGroups />
         <walrus.powercuts>20</walrus.powercuts>
         <walrus.mix.minutes>60</walrus.mix.minutes>
         <walrus.compiler>-XX:+TieredCompilation</walrus.compiler>

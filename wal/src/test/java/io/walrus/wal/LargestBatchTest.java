@@ -8,10 +8,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A batch as large as one may be, on a real disk, in a heap that is no larger. */
+@Tag("slow")
 final class LargestBatchTest {
 
     private static final int LARGEST = 1_024;

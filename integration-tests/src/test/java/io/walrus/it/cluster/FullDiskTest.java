@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * on answering, and it recovers when there is space. Needs root for a disk of its own.
  */
 @Tag("exhaustive")
+@Tag("slow")
 class FullDiskTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * its lease: no entry comes before the earlier ones of its key are done.
  */
 @Tag("exhaustive")
+@Tag("slow")
 class OrderByKeyTest {
 
     private static final int KEYS = 20;

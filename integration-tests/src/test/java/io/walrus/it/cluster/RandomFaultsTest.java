@@ -40,7 +40,7 @@ class RandomFaultsTest {
             Double.parseDouble(
                     System.getProperty(
                             "walrus.mix.minutes",
-                            Boolean.getBoolean("walrus.thorough") ? "3" : "1.5"));
+                            Boolean.getBoolean("walrus.thorough") ? "3" : "0.25"));
     private static final long SEED =
             Long.getLong("walrus.mix.seed", System.currentTimeMillis() % 1_000_000);
     private static final Duration RECOVERY_MAX = Duration.ofMinutes(1);
@@ -78,7 +78,7 @@ class RandomFaultsTest {
     void guaranteesHoldUnderRandomFaults() throws IOException {
         Path dir = Files.createTempDirectory("walrus-mix-");
         boolean isGood = false;
-        tell("mix: seed %d, %.1f minutes, files in %s".formatted(SEED, MINUTES, dir));
+        tell("mix: seed %d, %.2f minutes, files in %s".formatted(SEED, MINUTES, dir));
         Map<Integer, LoopDisk> disks = disks(dir);
         try (MachineMonitor watch = new MachineMonitor(watched(dir, disks.values()));
                 FaultyCluster cluster = FaultyCluster.start(3, dir, ENVIRONMENT, disks)) {

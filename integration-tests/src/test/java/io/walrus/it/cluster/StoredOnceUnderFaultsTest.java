@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one that failed says whether it may be there.
  */
 @Tag("exhaustive")
+@Tag("slow")
 class StoredOnceUnderFaultsTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);

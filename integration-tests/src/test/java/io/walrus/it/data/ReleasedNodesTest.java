@@ -25,6 +25,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,14 +45,18 @@ class ReleasedNodesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "b1f7dec/one-node",
-                "b1f7dec/three-nodes",
-                "ee2936d/three-nodes-killed",
-                "ee2936d/three-nodes-stopped"
-            })
-    void everythingThatWasAcknowledgedIsThereAndGoesOn(String name)
-            throws IOException, URISyntaxException {
+            strings = {"b1f7dec/one-node", "b1f7dec/three-nodes", "ee2936d/three-nodes-killed"})
+    void directoriesOfKilledNodesOpen(String name) throws IOException, URISyntaxException {
+        findEverythingAndContinue(name);
+    }
+
+    @Test
+    @Tag("slow")
+    void directoriesOfStoppedNodesOpen() throws IOException, URISyntaxException {
+        findEverythingAndContinue("ee2936d/three-nodes-stopped");
+    }
+
+    private void findEverythingAndContinue(String name) throws IOException, URISyntaxException {
         AcknowledgedEntries promised = unpack(name);
         var entries = new LinkedHashMap<String, Map<String, String>>();
         promised.topics()

@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code kill -9} in the middle of appends; {@code -Dwalrus.kills=N} for more than a few. */
 final class KilledProcessTest {
 
-    private static final int KILLS = Integer.getInteger("walrus.kills", 5);
+    private static final int KILLS =
+            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 2);
     private static final int TOPICS = 3;
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class DemoJarTest {
     }
 
     @Test
+    @Tag("slow")
     void aShortFileIsEnough() throws IOException {
         Path text = Files.writeString(dir.resolve("short.txt"), "a line\n".repeat(100));
 

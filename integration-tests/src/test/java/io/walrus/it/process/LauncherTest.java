@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("slow")
     void leftoversOfAnInterruptedArchiveAreRemoved() throws IOException {
         walrus("--version");
         awaitOneArchive();

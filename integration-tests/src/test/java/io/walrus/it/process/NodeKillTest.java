@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeKillTest {
 
     private static final int KILLS =
-            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 8);
+            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 3);
     private static final int WRITERS = 3;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -40,8 +40,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Three nodes of a released version are replaced one at a time by today's, and then by the released
@@ -57,6 +55,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * always do then.
  */
 @Tag("exhaustive")
+@Tag("slow")
 class RollingUpgradeTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);
@@ -87,10 +86,17 @@ class RollingUpgradeTest {
     private MachineMonitor machine;
     private Runnable awaitWork = () -> {};
 
-    @ParameterizedTest
-    @EnumSource
-    void nodesAreReplacedByTodaysAndBackWhileClientsOfBothVersionsWriteAndRead(Release release)
-            throws IOException, InterruptedException {
+    @Test
+    void lastReleaseIsUpgradedAndRolledBackUnderLoad() throws IOException, InterruptedException {
+        upgradeAndRollBack(Release.EE2936D);
+    }
+
+    @Test
+    void firstReleaseIsUpgradedAndRolledBackUnderLoad() throws IOException, InterruptedException {
+        upgradeAndRollBack(Release.B1F7DEC);
+    }
+
+    private void upgradeAndRollBack(Release release) throws IOException, InterruptedException {
         boolean hasGroups = release != Release.B1F7DEC;
         Path released = ReleasedJar.path(release);
         Path today = WalrusJar.path();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,6 +25,7 @@ abstract class ProgressRulesTest extends RulesTest {
     }
 
     @Test
+    @Tag("slow")
     void whatGoodNodesCanDoTheyDoAtLast() throws Exception {
         World world = IS_THOROUGH ? new World(progress(), progressStatesMin()) : quickProgress();
         new Tlc(scratch).check(world.model()).orElseThrow(world.statesMin());
@@ -35,6 +37,7 @@ abstract class ProgressRulesTest extends RulesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("someStuck")
+    @Tag("slow")
     void aRuleOfProgressTakenOutLeavesSomebodyWaiting(MissingRule row) throws Exception {
         row.mustBreak(progress(), scratch);
     }

@@ -51,6 +51,7 @@ abstract class RulesTest {
 
     @ParameterizedTest
     @MethodSource("worlds")
+    @Tag("slow")
     void withAllRulesEveryPromiseHoldsInEveryState(World world) throws Exception {
         new Tlc(scratch).check(world.model()).orElseThrow(world.statesMin());
     }
@@ -69,6 +70,7 @@ abstract class RulesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("someBroken")
+    @Tag("slow")
     void aRuleTakenOutBreaksItsPromise(MissingRule row) throws Exception {
         row.mustBreak(safety(), scratch);
     }
