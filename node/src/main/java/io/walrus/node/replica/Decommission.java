@@ -108,7 +108,13 @@ final class Decommission {
         Stalls.Work work = stored.track(stalls, Stalls.Kind.COPY, () -> !ended.isDone());
         var targets = new SealQuorum.Targets(List.of(replica), List.of(), 1);
         return SealQuorum.of(
-                        links, stored, segment.count().getAsLong(), self.nodeId(), targets, work)
+                        links,
+                        stored,
+                        segment.state(),
+                        segment.count().getAsLong(),
+                        self.nodeId(),
+                        targets,
+                        work)
                 .whenComplete((copied, failure) -> ended.complete(null))
                 .thenCompose(
                         copied ->

@@ -155,7 +155,14 @@ final class RecoveryRun {
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =
                 SealTargets.withSpares(metadata.view(), segment, nodesOf(told), liveNodes.get());
-        return SealQuorum.of(links, stored, found.count(), found.source().node(), targets, work)
+        return SealQuorum.of(
+                        links,
+                        stored,
+                        segment.state(),
+                        found.count(),
+                        found.source().node(),
+                        targets,
+                        work)
                 .thenCompose(holders -> propose(found, holders))
                 .thenApply(outcome -> warnIfIncomplete(outcome, found, told));
     }

@@ -160,7 +160,7 @@ public final class Replication implements Replicas {
         live.add(self.nodeId());
         SealQuorum.Targets targets =
                 SealTargets.withSpares(metadata.view(), known, known.replicas(), live);
-        return SealQuorum.of(links, segment, count, self.nodeId(), targets, work);
+        return SealQuorum.of(links, segment, known.state(), count, self.nodeId(), targets, work);
     }
 
     /** Sends nothing more to anybody; what waits for a replica fails. */

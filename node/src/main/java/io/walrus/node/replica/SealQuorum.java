@@ -1,6 +1,7 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
@@ -52,7 +53,7 @@ final class SealQuorum {
     private final Command.Copy request;
     private final Targets targets;
     private final Stalls.Work work;
-    private final boolean wasSealed;
+    private final SegmentState state;
     private final List<Replica> sealed = new ArrayList<>();
     private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
     private final AtomicBoolean hasAskedSpares = new AtomicBoolean();
@@ -61,6 +62,7 @@ final class SealQuorum {
     private SealQuorum(
             ReplicaLinks links,
             StoredSegment segment,
+            SegmentState state,
             Command.Copy request,
             Targets targets,
             Stalls.Work work) {
@@ -69,11 +71,11 @@ final class SealQuorum {
         this.request = request;
         this.targets = targets;
         this.work = work;
-        this.wasSealed =
-                links.known(segment).filter(known -> known.count().isPresent()).isPresent();
+        this.state = state;
     }
 
     /**
+     * @param state the segment's state when the count was found; a change of it ends the attempt
      * @param source a node that has the entries
      * @param work is told of failures and progress
      * @return those that have sealed it, once they are enough; fails if they never are, and with
@@ -82,12 +84,13 @@ final class SealQuorum {
     static CompletionStage<List<Replica>> of(
             ReplicaLinks links,
             StoredSegment segment,
+            SegmentState state,
             long count,
             int source,
             Targets targets,
             Stalls.Work work) {
         var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
-        var quorum = new SealQuorum(links, segment, request, targets, work);
+        var quorum = new SealQuorum(links, segment, state, request, targets, work);
         targets.first().forEach(quorum::ask);
         links.scheduler().schedule(SPARES_AFTER_MILLIS, quorum::askSpares);
         links.scheduler().schedule(MILLIS_MAX, () -> quorum.fail(ErrorCode.UNKNOWN));
@@ -116,12 +119,10 @@ final class SealQuorum {
                         });
     }
 
-    /** Also if the topic was deleted, or another node has sealed the segment. */
+    /** Also if the topic was deleted, or the segment was taken over or sealed by another node. */
     private boolean isOver() {
         return done.isDone()
-                || links.known(segment)
-                        .filter(known -> wasSealed || known.count().isEmpty())
-                        .isEmpty();
+                || links.known(segment).filter(known -> known.state() == state).isEmpty();
     }
 
     private void refused(Replica target, Throwable failure) {

@@ -220,7 +220,15 @@ public final class Rollover {
                                 Optional.of(next(segment.id(), avoided))));
     }
 
+    /**
+     * The segment may have been taken over while its writes ended, and this node may lead a later
+     * one.
+     */
     private CompletionStage<Void> freeze(StoredSegment segment) {
+        if (toSeal(segment).isEmpty()) {
+            throw new RefusedException(
+                    ErrorCode.NO_LEADER, "other nodes have taken over " + segment);
+        }
         frozen.add(segment);
         return cursors.freeze(segment);
     }

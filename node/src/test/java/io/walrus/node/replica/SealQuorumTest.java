@@ -6,6 +6,7 @@ import io.vertx.core.Future;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ManualScheduler;
@@ -45,7 +46,13 @@ final class SealQuorumTest {
 
         CompletionStage<List<Replica>> holders =
                 SealQuorum.of(
-                        links, segment, 5, 1, new SealQuorum.Targets(targets, spares, 2), work);
+                        links,
+                        segment,
+                        SegmentState.OPEN,
+                        5,
+                        1,
+                        new SealQuorum.Targets(targets, spares, 2),
+                        work);
         scheduler.advance(3_000);
 
         assertThat(holders)
