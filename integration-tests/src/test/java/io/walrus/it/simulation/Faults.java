@@ -49,8 +49,9 @@ final class Faults {
                 switch (cluster.setup.risk()) {
                     case ONE_BAD_DISK ->
                             List.<Runnable>of(
-                                    this::flipBit,
-                                    this::flipBit,
+                                    this::damageStream,
+                                    this::damageUnacknowledged,
+                                    this::rot,
                                     this::damageAnyFile,
                                     this::loseFolder,
                                     this::backUpOrRestore,
@@ -178,13 +179,46 @@ final class Faults {
         machine.setClockError(millis);
     }
 
-    /** Flips a bit in a segment or a cursor log, which has a checksum. */
-    private void flipBit() {
-        calm(() -> damage(path -> path.startsWith(Machine.LOG.resolve("streams")), false));
+    /**
+     * Damages a segment or a cursor log. The files of a closed log know their length, so this is
+     * always noticed.
+     */
+    private void damageStream() {
+        if (bad.shutDown()) {
+            for (int left = time.between(1, 4); left > 0; left--) {
+                damage(Faults::isStream, time.chance(0.2));
+            }
+        }
+        later(3_000, bad::start);
+    }
+
+    /**
+     * The machine first writes entries that no other replica gets, which the damage may then hit.
+     */
+    private void damageUnacknowledged() {
+        cluster.machines.forEach(other -> cluster.network.cut(bad.id, other.id, true));
+        time.runFor(time.between(100, 1_000));
+        damageStream();
+        crashAll();
+        cluster.machines.forEach(other -> cluster.network.cut(bad.id, other.id, false));
+    }
+
+    /** Flips a bit under the running node. */
+    private void rot() {
+        calm(() -> damage(Faults::isStream, false));
+    }
+
+    private static boolean isStream(Path file) {
+        return file.startsWith(Machine.LOG.resolve("streams"));
     }
 
     private void damageAnyFile() {
-        calm(() -> damage(path -> true, time.chance(0.5)));
+        calm(
+                () -> {
+                    bad.kill();
+                    damage(path -> true, time.chance(0.5));
+                    later(2_500, bad::start);
+                });
     }
 
     /**
@@ -194,9 +228,7 @@ final class Faults {
     private void calm(Runnable damage) {
         heal();
         time.runFor(CALM_MILLIS);
-        bad.kill();
         damage.run();
-        later(2_500, bad::start);
         time.runFor(CALM_MILLIS);
     }
 
@@ -213,7 +245,8 @@ final class Faults {
                         time.chance(0.5)
                                 ? paths
                                 : paths.subList(Math.max(0, paths.size() - 6), paths.size()));
-        int position = time.between(0, usedBytes(Objects.requireNonNull(files.get(file))) - 1);
+        int used = usedBytes(Objects.requireNonNull(files.get(file)));
+        int position = time.between(time.chance(0.5) ? 0 : Math.max(0, used - 200), used - 1);
         time.note(
                 "FAULT: %s of node %d is %s at byte %d"
                         .formatted(file, bad.id, truncates ? "truncated" : "changed", position));

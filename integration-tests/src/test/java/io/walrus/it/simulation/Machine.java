@@ -196,6 +196,19 @@ final class Machine {
                         });
     }
 
+    /** Stops the node without a handover; returns whether its log was closed in order. */
+    boolean shutDown() {
+        Optional<Node> run = running();
+        run.ifPresent(
+                one -> {
+                    one.process().kill();
+                    one.resetConnections();
+                });
+        boolean isClosed = run.filter(Node::closeLog).isPresent();
+        disk = disk.processCrash();
+        return isClosed;
+    }
+
     /** Loses what was not synced. */
     void cutPower() {
         isDark |= running().isPresent();

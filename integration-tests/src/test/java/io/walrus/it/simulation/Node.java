@@ -15,6 +15,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.SimulatedWal;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.time.Clock;
@@ -44,6 +46,7 @@ final class Node {
     private final Member member;
     private final WriteGate gate;
     private final SegmentStore store;
+    private @Nullable Wal wal;
     private final List<Runnable> resets = new ArrayList<>();
     private final SortedMap<Long, Unanswered> unanswered = new TreeMap<>();
     private long requests;
@@ -79,14 +82,24 @@ final class Node {
                         full -> plane().rollOver(full),
                         StorageObserver.NONE,
                         process);
-        store.open(
-                process::handOff,
-                log ->
-                        SimulatedWal.open(
-                                scaledDown(log),
-                                disk,
-                                new EngineTasks(),
-                                cluster.time.random().nextLong()));
+        store.open(process::handOff, log -> open(log, disk));
+    }
+
+    private Wal open(WalOptions log, SimulatedDisk disk) {
+        wal =
+                SimulatedWal.open(
+                        scaledDown(log), disk, new EngineTasks(), cluster.time.random().nextLong());
+        return wal;
+    }
+
+    /** Syncs and closes the log of a process that has ended; returns whether that succeeded. */
+    boolean closeLog() {
+        try {
+            Objects.requireNonNull(wal).close();
+            return true;
+        } catch (WalException refused) {
+            return false;
+        }
     }
 
     /** Smaller files save the time that it takes to fill them with zeros. */
