@@ -179,6 +179,51 @@ final class ReplicaRulesTest {
         assertThat(state.topics().values()).allMatch(topic -> topic.replicas() == 0);
     }
 
+    @Test
+    void lastFollowersOfAnUnsealedSegmentAreBothNeeded() {
+        applied(new CreateTopic("logs", ALL));
+        applied(new MetadataCommand.BeginSeal(FIRST, first().epoch(), Optional.empty()));
+        assertThat(state.onlyAt(1, "s1")).isEmpty();
+        applied(new MetadataCommand.ExpelNode(1, "s1"));
+
+        assertThat(state.onlyAt(2, "s2")).containsExactly(FIRST);
+        assertThat(state.onlyAt(3, "s3")).containsExactly(FIRST);
+    }
+
+    @Test
+    void unsealedSegmentIsLostWithTwoStoresUnlessTheirNodesWereRemoved() {
+        applied(new CreateTopic("logs", ALL));
+        applied(new MetadataCommand.BeginSeal(FIRST, first().epoch(), Optional.empty()));
+        applied(new MetadataCommand.ExpelNode(1, "s1"));
+
+        register(2, "empty", "s2");
+        assertThat(first().isLost(state)).isTrue();
+
+        applied(new MetadataCommand.ExpelNode(2, "empty"));
+        assertThat(first().isLost(state)).isFalse();
+    }
+
+    @Test
+    void newStoreCanRestoreASegmentThatNoMemberHas() {
+        applied(new CreateTopic("logs", ALL));
+        long id = state.topic("logs").orElseThrow().id();
+        applied(rollOver(ONE_AND_TWO));
+        register(1, "new1", "s1");
+        register(2, "new2", "s2");
+        assertThat(first().isLost(state)).isTrue();
+
+        refused(
+                new MetadataCommand.RestoreSegment(FIRST, id + 1, new Replica(1, "new1")),
+                RefusalCode.UNKNOWN_SEGMENT);
+        refused(
+                new MetadataCommand.RestoreSegment(FIRST, id, new Replica(1, "s3")),
+                RefusalCode.STORE_MISMATCH);
+        applied(new MetadataCommand.RestoreSegment(FIRST, id, new Replica(1, "new1")));
+
+        assertThat(first().holders(state)).containsExactly(1);
+        assertThat(state.featureLevel()).isEqualTo(FeatureLevel.RESTORE);
+    }
+
     private SegmentMetadata first() {
         return state.segment(FIRST).orElseThrow();
     }

@@ -137,8 +137,7 @@ final class Machine {
                             Optional<NodeMetadata> registered = member.view().node(id);
                             if (!isUpToDate) {
                                 join(run, known);
-                            } else if (known.stamp().isPresent()
-                                    && registered.filter(member::continues).isEmpty()) {
+                            } else if (isReplaced(known, registered, member)) {
                                 time.note(
                                         "node "
                                                 + id
@@ -153,6 +152,16 @@ final class Machine {
                                         registered.map(NodeMetadata::storeId).orElse(""));
                             }
                         });
+    }
+
+    private static boolean isReplaced(
+            Identity known, Optional<NodeMetadata> registered, Member member) {
+        boolean wasMember =
+                known.stamp().isPresent()
+                        || registered
+                                .filter(self -> self.storeId().equals(known.storeId()))
+                                .isPresent();
+        return wasMember && registered.filter(member::continues).isEmpty();
     }
 
     private void register(Node run, Identity known, String replacedStore) {

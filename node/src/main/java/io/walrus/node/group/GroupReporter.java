@@ -84,11 +84,17 @@ final class GroupReporter {
                 .thenApply(all -> counts.stream().mapToLong(CompletableFuture::join).sum());
     }
 
+    /**
+     * Fails if the segment's leader cannot be asked: the group would look as if it had nothing to
+     * do.
+     */
     private CompletionStage<Long> count(TopicMetadata topic, SegmentMetadata segment) {
+        if (segment.count().isEmpty() && segment.isLost(view)) {
+            return CompletableFuture.completedStage(0L);
+        }
         return segment.count().isPresent()
                 ? CompletableFuture.completedStage(segment.count().getAsLong())
-                : node.endOf(new SegmentId(topic.name(), segment.number()))
-                        .exceptionally(unknown -> 0L);
+                : node.endOf(new SegmentId(topic.name(), segment.number()));
     }
 
     private CompletionStage<Long> age(TopicMetadata topic, CursorPosition first) {

@@ -19,11 +19,13 @@ class GroupLoaderTest {
     private final OneGroup group = new OneGroup();
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @ValueSource(ints = {0, 1})
     void shortCopyIsRetriedAndNothingIsRemoved(int recordsLeft) {
         finishOneEntry();
         group.failOver(1);
-        List<Buffer> copy = group.segment(group.own(), 1);
+        assertThat(group.take(1)).isEmpty();
+        group.failOver(1);
+        List<Buffer> copy = group.segment(group.own(), 2);
         List<Buffer> all = List.copyOf(copy);
         copy.subList(recordsLeft, copy.size()).clear();
 

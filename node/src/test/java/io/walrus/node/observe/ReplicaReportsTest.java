@@ -13,6 +13,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Stalls;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.OptionalLong;
@@ -45,6 +46,22 @@ class ReplicaReportsTest {
                         }
                     },
                     new ReplicaReports(status));
+
+    @Test
+    void stalledWorkIsReportedAndCounted() throws JsonProcessingException {
+        status.stalls =
+                List.of(new Stalls.Stall(Stalls.Kind.SEAL, "orders", 7, 12_000, "no space"));
+
+        assertThat(json(reports.metrics()).get("stalled"))
+                .hasToString(
+                        "{\"count\":1,\"longest\":[{\"operation\":\"seal\",\"topic\":\"orders\","
+                                + "\"segment\":7,\"millis\":12000,\"cause\":\"no space\"}]}");
+        assertThat(metrics.page(List.of(), List.of()).lines())
+                .anyMatch(
+                        line ->
+                                line.startsWith("walrus_segments_stalled")
+                                        && line.endsWith(" 1.0"));
+    }
 
     @Test
     void allEntriesHaveTheirReplicas() throws JsonProcessingException {

@@ -1,6 +1,7 @@
 package io.walrus.node.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -204,6 +205,34 @@ final class ReplicaRequestsTest {
         var read = open.store().read(segment, 1, 10, 100).toCompletableFuture();
         finishNewestFirst();
         assertThat(read.join()).hasSize(1);
+    }
+
+    @Test
+    void copyShorterThanTheAgreedCountIsDamaged() {
+        have("a", "b");
+        open.store().agreedCount(any -> OptionalLong.of(3));
+        var damaged = new ArrayList<StoredSegment>();
+        open.store().whenDamaged(damaged::add);
+
+        var read = open.store().read(segment, 2, 10, 100).toCompletableFuture();
+        finishNewestFirst();
+
+        assertThatThrownBy(read::join).hasMessageContaining("expected 3 entries");
+        assertThat(damaged).containsExactly(segment);
+    }
+
+    @Test
+    void copyForADeletedTopicLeavesItsSuccessorAlone() {
+        long deletedId = topic().id();
+        metadata.apply(new MetadataCommand.DeleteTopic(TOPIC, deletedId));
+        metadata.apply(new MetadataCommand.CreateTopic(TOPIC, new Placement(1, List.of(1, 2, 3))));
+
+        requests.answer(
+                new Command.Pinned(deletedId, 0, new Command.Copy(TOPIC, 1, 0, 1)), replies::add);
+        finishNewestFirst();
+
+        assertThat(replies).containsExactly(Reply.Err.unknownTopic(TOPIC));
+        assertThat(replicas.isSealed(StoredSegment.of(topic(), 1))).isFalse();
     }
 
     private TopicMetadata topic() {

@@ -65,6 +65,20 @@ final class ReplicaSenderTest {
     }
 
     @Test
+    void entriesThatTheReplicaHadBeforeAreNotCountedUntilTheyWereCompared() {
+        for (int i = 0; i < 10; i++) {
+            replica.add(Buffer.buffer("from an earlier run"));
+        }
+        write(1);
+        write(1);
+        network.removeLast().run();
+        assertThat(told).isZero();
+
+        network.removeFirst().run();
+        assertThat(told).isOne();
+    }
+
+    @Test
     void replicaLagsUntilItHasCaughtUp() {
         write(1);
         write(1);

@@ -6,6 +6,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.node.replica.SegmentRecovery.Answer;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Which count follows from what the replicas of a segment without a leader have. */
@@ -44,6 +45,41 @@ final class SegmentRecoveryTest {
                                 answer(3, 7, true, 0)),
                         2);
         assertThat(found.count()).isEqualTo(7);
+    }
+
+    @Test
+    void damagedReplicaIsIgnoredWhenEnoughOthersAnswer() {
+        SegmentRecovery found =
+                SegmentRecovery.from(
+                        List.of(
+                                damaged(1, 12, 10),
+                                answer(2, 10, false, 0),
+                                answer(3, 9, false, 0)),
+                        2);
+
+        assertThat(found.count()).isEqualTo(10);
+        assertThat(found.source().node()).isEqualTo(2);
+    }
+
+    @Test
+    void withTooFewHealthyReplicasTheSegmentEndsWhereNoneCanRead() {
+        assertThat(
+                        SegmentRecovery.from(List.of(damaged(1, 12, 3), answer(2, 5, false, 0)), 2)
+                                .count())
+                .isEqualTo(12);
+        assertThat(
+                        SegmentRecovery.from(List.of(damaged(1, 12, 7), answer(2, 5, false, 0)), 2)
+                                .count())
+                .isEqualTo(7);
+    }
+
+    private static Answer damaged(int node, long count, long offset) {
+        return new Answer(
+                new Replica(node, "s" + node),
+                count,
+                false,
+                CursorPosition.START,
+                Optional.of(List.of(offset)));
     }
 
     @Test

@@ -56,6 +56,34 @@ final class ReplicaWriterTest {
     }
 
     @Test
+    void offsetWithOtherBytesIsNeverConfirmed() {
+        get(store(0, "a", "b"));
+
+        assertThatThrownBy(() -> get(store(1, "x", "y")))
+                .hasMessageContaining("a different entry at offset 1");
+        assertThatThrownBy(() -> get(store(2, "y"))).hasMessageContaining("nothing more");
+        assertThat(stored()).containsExactly("a", "b");
+    }
+
+    @Test
+    void copyThatIsBeingReplacedCountsAsDamagedAfterARestart() {
+        get(store(0, "a", "b"));
+        get(replicas.clear(SEGMENT));
+        get(replicas.copy(SEGMENT, 0, bytes("a"), Instant.EPOCH));
+        close();
+        open();
+        assertThat(replicas.isDamaged(SEGMENT)).isTrue();
+
+        get(replicas.copy(SEGMENT, 1, bytes("b"), Instant.EPOCH));
+        get(replicas.seal(SEGMENT, 2));
+        close();
+        open();
+
+        assertThat(replicas.isDamaged(SEGMENT)).isFalse();
+        assertThat(stored()).containsExactly("a", "b");
+    }
+
+    @Test
     void fencedReplicaTakesNeitherEntriesNorCursors() {
         get(store(0, "a"));
         assertThat(get(replicas.fence(SEGMENT))).isEqualTo(1);

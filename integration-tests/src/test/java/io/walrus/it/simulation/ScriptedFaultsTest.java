@@ -1,0 +1,288 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.node.task.Stalls;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Simulated clusters under chosen faults, most of them beyond what random runs may do. */
+final class ScriptedFaultsTest {
+
+    private static final String TOPIC = "orders";
+    private static final List<String> ENTRIES = List.of("first", "second", "third");
+
+    private final List<String> trace = new ArrayList<>();
+    private final Timeline time = new Timeline(1, Optional.of(trace::add));
+
+    private void run(int nodes, Consumer<Script> steps) {
+        ProductionLog.diverted(
+                () -> {
+                    ProductionLog.follow(time);
+                    steps.accept(new Script(nodes));
+                    return nodes;
+                });
+        assertThat(time.failures()).isEmpty();
+    }
+
+    @Test
+    void sealWithoutProgressIsLoggedAndReportedUntilItRecovers() {
+        run(
+                5,
+                script -> {
+                    script.append(ENTRIES);
+                    List<Machine> replicas = script.replicas();
+                    replicas.subList(0, 2).forEach(Machine::kill);
+                    time.runFor(20_000);
+                    assertThat(script.stalls())
+                            .singleElement()
+                            .satisfies(
+                                    stall -> {
+                                        assertThat(stall.kind()).isEqualTo(Stalls.Kind.SEAL);
+                                        assertThat(stall.cause())
+                                                .contains("start the missing nodes");
+                                    });
+
+                    replicas.get(1).start();
+                    time.runFor(8_000);
+
+                    assertThat(script.stalls())
+                            .filteredOn(stall -> stall.kind() == Stalls.Kind.SEAL)
+                            .isEmpty();
+                    assertThat(script.read(replicas.get(2))).isEqualTo(ENTRIES);
+                    assertThat(trace)
+                            .filteredOn(
+                                    line -> line.contains("the seal of segment 1 of orders failed"))
+                            .hasSize(1);
+                    assertThat(trace)
+                            .filteredOn(
+                                    line ->
+                                            line.contains(
+                                                    "the seal of segment 1 of orders recovered"))
+                            .hasSize(1);
+                });
+    }
+
+    @Test
+    void forcedRemovalKeepsWhatTheLastReplicaHas() {
+        run(
+                5,
+                script -> {
+                    script.append(ENTRIES);
+                    List<Machine> replicas = script.replicas();
+                    replicas.subList(0, 2).forEach(Machine::kill);
+                    time.runFor(4_000);
+
+                    replicas.subList(0, 2).forEach(script::expel);
+                    time.runFor(8_000);
+
+                    assertThat(script.read(replicas.get(2))).isEqualTo(ENTRIES);
+                    assertThat(trace)
+                            .anyMatch(line -> line.contains("so later entries may be lost"));
+                });
+    }
+
+    @Test
+    void restoredNodeBringsBackSegmentsThatOnlyItHad() {
+        run(
+                3,
+                script -> {
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.append(List.of("replicated"));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    Machine only = script.replicas().get(0);
+                    script.append(ENTRIES);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    only.kill();
+                    Machine.Backup backup = only.backUp();
+                    only.start();
+                    time.runFor(2_000);
+
+                    only.kill();
+                    only.restore(backup);
+                    only.start();
+                    time.runFor(8_000);
+
+                    assertThat(trace).anyMatch(line -> line.contains("RestoreSegment"));
+                    assertThat(script.read(only)).containsSubsequence(ENTRIES);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void damagedLeaderIsReplacedByTheOtherReplicas(int nodes) {
+        run(
+                nodes,
+                script -> {
+                    script.append(ENTRIES);
+                    Machine leader = script.replicas().get(0);
+                    assertThat(leader.shutDown()).isTrue();
+                    flip(leader, "second");
+                    leader.start();
+                    time.runFor(8_000);
+
+                    assertThat(script.segment(1).replicas()).hasSize(nodes);
+                    assertThat(leader.running().orElseThrow().store().replicas().damaged())
+                            .isEmpty();
+                    assertThat(script.read(leader)).isEqualTo(ENTRIES);
+                });
+    }
+
+    @Test
+    void recoveryWaitsForTheThirdReplicaInsteadOfTrustingADamagedOne() {
+        run(
+                3,
+                script -> {
+                    List<Machine> replicas = script.replicas();
+                    replicas.get(2).kill();
+                    script.append(ENTRIES);
+                    replicas.get(0).kill();
+                    assertThat(replicas.get(1).shutDown()).isTrue();
+                    flip(replicas.get(1), "second");
+                    replicas.subList(1, 3).forEach(Machine::start);
+                    time.runFor(20_000);
+                    assertThat(script.segment(1).state()).isEqualTo(SegmentState.SEALING);
+
+                    replicas.get(0).start();
+                    time.runFor(8_000);
+
+                    assertThat(script.read(replicas.get(2))).isEqualTo(ENTRIES);
+                });
+    }
+
+    @Test
+    void leaderThatIsCutOffDoesNotSayThatNothingIsThere() {
+        run(
+                3,
+                script -> {
+                    Machine old = script.replicas().get(0);
+                    for (Machine other : script.cluster.machines) {
+                        script.cluster.network.cut(old.id, other.id, true);
+                        script.cluster.network.cut(other.id, old.id, true);
+                    }
+                    time.runFor(4_000);
+
+                    for (Command request :
+                            List.of(
+                                    new Command.Read(TOPIC, 1, 0, 100),
+                                    new Command.Read(TOPIC, 2, 0, 100),
+                                    new Command.Fetch(TOPIC, 1, 0),
+                                    new Command.Wait(TOPIC, 1, 0, 10),
+                                    new Command.Wait(TOPIC, 0, 0, 10),
+                                    new Command.Peek(TOPIC),
+                                    new Command.PlaceAt(TOPIC, 0))) {
+                        List<Reply> replies = new ArrayList<>();
+                        old.running().orElseThrow().serve(request, false, replies::add);
+                        time.runFor(8_000);
+                        assertThat(replies)
+                                .as("%s", request)
+                                .singleElement()
+                                .isInstanceOfSatisfying(
+                                        Reply.Err.class,
+                                        err ->
+                                                assertThat(err.code())
+                                                        .isEqualTo(ErrorCode.NO_LEADER));
+                    }
+                });
+    }
+
+    private static void flip(Machine machine, String entry) {
+        machine.disk()
+                .files(file -> file.startsWith(Machine.LOG.resolve("streams")))
+                .forEach(
+                        (file, bytes) -> {
+                            int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(entry);
+                            if (at >= 0) {
+                                machine.disk().flipBit(file, 8L * at);
+                            }
+                        });
+    }
+
+    /** A cluster with one topic. */
+    private final class Script {
+        private final Cluster cluster;
+        private final Clients clients;
+
+        Script(int nodes) {
+            cluster =
+                    new Cluster(
+                            time,
+                            new Setup(
+                                    nodes,
+                                    FsyncPolicy.each(),
+                                    Backend.MAPPED,
+                                    1_000,
+                                    Setup.Risk.ONE_BAD_DISK));
+            clients = new Clients(cluster);
+            cluster.start();
+            new Convergence(cluster).await();
+            clients.insist(new Command.Register(TOPIC));
+            time.runFor(200);
+        }
+
+        void append(List<String> entries) {
+            for (String entry : entries) {
+                Reply reply =
+                        clients.await(
+                                clients.connect(replicas().get(0))
+                                        .send(new Command.Append(TOPIC, Buffer.buffer(entry))));
+                assertThat(reply).isInstanceOf(Reply.Place.class);
+            }
+            time.runFor(100);
+        }
+
+        List<String> read(Machine through) {
+            return new TopicClients(clients, TOPIC)
+                    .readAll(through).stream().map(entry -> entry.value()).toList();
+        }
+
+        /** Of the open segment, its leader first. */
+        List<Machine> replicas() {
+            return cluster
+                    .consensus
+                    .state()
+                    .topic(TOPIC)
+                    .orElseThrow()
+                    .lastSegment()
+                    .replicas()
+                    .stream()
+                    .map(cluster::machine)
+                    .toList();
+        }
+
+        SegmentMetadata segment(int number) {
+            return cluster.consensus.state().segment(new SegmentId(TOPIC, number)).orElseThrow();
+        }
+
+        List<Stalls.Stall> stalls() {
+            return cluster.serving().stream()
+                    .flatMap(node -> node.plane().stalls().stream())
+                    .toList();
+        }
+
+        void expel(Machine machine) {
+            String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
+            cluster.consensus
+                    .leader()
+                    .orElseThrow()
+                    .propose(new MetadataCommand.ExpelNode(machine.id, store));
+            time.runFor(100);
+        }
+    }
+}
