@@ -19,11 +19,12 @@ class GroupLoaderTest {
     private final OneGroup group = new OneGroup();
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1})
+    @ValueSource(ints = {0, 1, 2})
     void shortCopyIsRetriedAndNothingIsRemoved(int recordsLeft) {
         finishOneEntry();
         group.failOver(1);
-        assertThat(group.take(1)).isEmpty();
+        group.set(4);
+        group.set(5);
         group.failOver(1);
         List<Buffer> copy = group.segment(group.own(), 2);
         List<Buffer> all = List.copyOf(copy);

@@ -73,6 +73,7 @@ final class ReplicaWriterTest {
         close();
         open();
         assertThat(replicas.isDamaged(SEGMENT)).isTrue();
+        assertThat(wal.topics()).containsExactly("e.events.1.4", "r.events.1.4");
 
         get(replicas.copy(SEGMENT, 1, bytes("b"), Instant.EPOCH));
         get(replicas.seal(SEGMENT, 2));

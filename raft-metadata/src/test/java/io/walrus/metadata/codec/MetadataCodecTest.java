@@ -12,6 +12,8 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ProposalId;
 import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +65,21 @@ final class MetadataCodecTest {
         assertThat(codec.decodeOutcome(codec.encodeOutcome(unknown))).isEqualTo(unknown);
         Outcome refused = new Outcome.Refused(RefusalCode.STALE_EPOCH, "1", "2");
         assertThat(codec.decodeOutcome(codec.encodeOutcome(refused))).isEqualTo(refused);
+    }
+
+    @Test
+    void commandOfLevel5KeepsItsFormat() throws IOException {
+        var restore =
+                new Proposal(
+                        new ProposalId(2, "s2", 9),
+                        new MetadataCommand.RestoreSegment(
+                                new SegmentId("orders", 3), 12, new Replica(2, "s2")));
+        try (InputStream golden =
+                getClass().getResourceAsStream("/format-1/proposal-level-5.json")) {
+            byte[] bytes = golden.readAllBytes();
+            assertThat(codec.decodeProposal(bytes)).isEqualTo(restore);
+            assertThat(codec.encodeProposal(restore)).isEqualTo(bytes);
+        }
     }
 
     @Test
