@@ -8,29 +8,29 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
- * Acknowledgements that come while a request is in flight go out together with the next one. Any
- * thread; the lock guards the queue.
+ * Acknowledgements that come while a request is in flight go out together with the next one, if
+ * they are for the same incarnation of the group. Any thread; the lock guards the queue.
  */
 final class AckBatches {
 
-    private record Waiting(List<Receipt> receipts, Promise<Void> done) {}
+    private record Waiting(Incarnation ids, List<Receipt> receipts, Promise<Void> done) {}
 
-    private final Function<List<Receipt>, Future<Void>> request;
+    private final BiFunction<Incarnation, List<Receipt>, Future<Void>> request;
     private final Deque<Waiting> queue = new ArrayDeque<>();
     private boolean isInFlight;
 
-    AckBatches(Function<List<Receipt>, Future<Void>> request) {
+    AckBatches(BiFunction<Incarnation, List<Receipt>, Future<Void>> request) {
         this.request = request;
     }
 
-    Future<Void> add(List<Receipt> receipts) {
+    Future<Void> add(Incarnation ids, List<Receipt> receipts) {
         var parts = new ArrayList<Future<Void>>();
         for (int from = 0; from < receipts.size(); from += Command.BATCH_ENTRIES_MAX) {
             int to = Math.min(receipts.size(), from + Command.BATCH_ENTRIES_MAX);
-            var part = new Waiting(receipts.subList(from, to), Promise.promise());
+            var part = new Waiting(ids, receipts.subList(from, to), Promise.promise());
             synchronized (this) {
                 queue.add(part);
             }
@@ -45,7 +45,9 @@ final class AckBatches {
         if (next.isEmpty()) {
             return;
         }
-        request.apply(next.stream().flatMap(one -> one.receipts().stream()).toList())
+        request.apply(
+                        next.get(0).ids(),
+                        next.stream().flatMap(one -> one.receipts().stream()).toList())
                 .onComplete(
                         result -> {
                             synchronized (this) {
@@ -61,6 +63,7 @@ final class AckBatches {
         int count = 0;
         while (!isInFlight
                 && !queue.isEmpty()
+                && (next.isEmpty() || next.get(0).ids().equals(queue.peek().ids()))
                 && count + queue.peek().receipts().size() <= Command.BATCH_ENTRIES_MAX) {
             count += queue.peek().receipts().size();
             next.add(queue.poll());

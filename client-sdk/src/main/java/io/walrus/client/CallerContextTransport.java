@@ -46,6 +46,16 @@ final class CallerContextTransport implements CommandTransport {
     }
 
     @Override
+    public Future<Reply> sendApart(Command.Pinned command) {
+        return here(transport.sendApart(command));
+    }
+
+    @Override
+    public Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+        return here(transport.sendApart(wait, read));
+    }
+
+    @Override
     public Future<Void> close() {
         verticleEnd.cancel();
         return here(transport.close());

@@ -49,6 +49,33 @@ public interface CommandTransport {
     }
 
     /**
+     * Sends a WAIT or TAKE that names its topic by id. The default waits through one of the other
+     * methods, without the ids, so it does not notice a deletion during the wait.
+     */
+    default Future<Reply> sendApart(Command.Pinned command) {
+        if (command.request() instanceof GroupCommand.Take take) {
+            return send(new Command.Pinned(
+                            command.topicId(), command.groupId(), take.withoutWaiting()))
+                    .compose(
+                            reply ->
+                                    reply instanceof Reply.Empty
+                                            ? sendApart(take)
+                                            : Future.succeededFuture(reply));
+        }
+        return command.request() instanceof Command.Wait wait ? sendApart(wait) : send(command);
+    }
+
+    /** Sends a WAIT apart and the READ of the same place, both naming their topic by id. */
+    default Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+        return sendApart(wait)
+                .compose(
+                        waited ->
+                                waited instanceof Reply.Err
+                                        ? Future.succeededFuture(waited)
+                                        : send(read));
+    }
+
+    /**
      * Closes the transport: accepts nothing more, lets what it accepted finish, frees what it
      * holds.
      */

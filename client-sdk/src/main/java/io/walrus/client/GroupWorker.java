@@ -5,7 +5,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.GroupCommand.GiveBack;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -36,7 +37,9 @@ public final class GroupWorker {
     private final Function<TakenEntry, Future<?>> handler;
 
     // Read and written on the context only.
-    private final Set<TakenEntry> atHand = new HashSet<>();
+    // By identity, since an entry of a recreated group can equal one of its predecessor.
+    private final Set<TakenEntry> atHand = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private final Promise<Void> closed = Promise.promise();
     private boolean isTaking;
     private long extending;

@@ -154,11 +154,21 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         return longPolls.exchange(connection -> connection.sendTogether(wait, read));
     }
 
+    @Override
+    public Future<Reply> sendApart(Command.Pinned command) {
+        return longPolls.send(command);
+    }
+
+    @Override
+    public Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+        return longPolls.exchange(connection -> connection.sendTogether(wait, read));
+    }
+
     /**
      * One round trip: the server starts the READ when the WAIT is over. An older server answers it
      * at once, which costs the reader another round.
      */
-    private Future<Reply> sendTogether(Command.Wait wait, Command.Read read) {
+    private Future<Reply> sendTogether(Command wait, Command read) {
         Future<Reply> waited = send(wait);
         Future<Reply> found = send(read);
         return Future.join(waited, found)
@@ -419,7 +429,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         takeInbox();
         waiting.removeIf(
                 request -> {
-                    boolean isNumbered = request.command instanceof Command.AppendNumbered;
+                    boolean isNumbered =
+                            request.command.unpinned() instanceof Command.AppendNumbered;
                     if (isNumbered) {
                         delivery.fail(
                                 request,

@@ -5,13 +5,18 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Workers that share the entries of a topic: each entry goes to one of them, and comes again until
@@ -20,23 +25,38 @@ import java.util.function.Function;
  * <p>A worker has an entry for a time. What it does not finish by then goes to another one, so an
  * entry can be done twice, and is never forgotten. Any thread may call; futures complete and fail
  * as those of {@link WalrusClient} do.
+ *
+ * <p>This object stands for whichever group has the name. An entry belongs to the group that
+ * delivered it: after that group or its topic was deleted, acknowledging, giving back or extending
+ * the entry fails with {@code NO_GROUP} or {@code NO_TOPIC} and changes nothing in a successor.
  */
 public final class TopicGroup {
 
     private final Vertx vertx;
     private final WalrusClient client;
+    private final Incarnations incarnations;
     private final String topic;
     private final String name;
     private final AckBatches acks;
 
-    TopicGroup(Vertx vertx, WalrusClient client, String topic, String name) {
+    TopicGroup(
+            Vertx vertx,
+            WalrusClient client,
+            Incarnations incarnations,
+            String topic,
+            String name) {
         this.vertx = vertx;
         this.client = client;
+        this.incarnations = incarnations;
         this.topic = topic;
         this.name = name;
         this.acks =
                 new AckBatches(
-                        receipts -> done(new GroupCommand.Acknowledge(topic, name, receipts)));
+                        (ids, receipts) ->
+                                ask(
+                                        ids,
+                                        new GroupCommand.Acknowledge(topic, name, receipts),
+                                        reply -> null));
     }
 
     /** Creates the group, or changes the settings of one that exists, which goes on where it is. */
@@ -60,11 +80,40 @@ public final class TopicGroup {
      * @return none if there were none in that time
      */
     public Future<List<TakenEntry>> take(TakeOptions options) {
+        GroupCommand.Take take = takeCommand(options);
+        return incarnations
+                .of(stateCommand())
+                .map(
+                        ids ->
+                                take(ids, take)
+                                        .recover(
+                                                failure ->
+                                                        isDeleted(failure)
+                                                                ? lookUpAndTake(take)
+                                                                : Future.failedFuture(failure)))
+                .orElseGet(() -> lookUpAndTake(take));
+    }
+
+    private Future<List<TakenEntry>> lookUpAndTake(GroupCommand.Take take) {
+        GroupCommand.State question = stateCommand();
+        return client.send(question)
+                .compose(
+                        reply -> {
+                            Incarnation ids = Incarnation.answerTo(question, reply);
+                            incarnations.remember(question, ids);
+                            return take(ids, take);
+                        });
+    }
+
+    private Future<List<TakenEntry>> take(Incarnation ids, GroupCommand.Take take) {
         return ask(
-                takeCommand(options),
+                ids,
+                take,
                 reply ->
                         reply instanceof Reply.Entries some
-                                ? some.entries().stream().map(TakenEntry::of).toList()
+                                ? some.entries().stream()
+                                        .map(one -> TakenEntry.of(one, ids))
+                                        .toList()
                                 : List.of());
     }
 
@@ -78,14 +127,18 @@ public final class TopicGroup {
                 options.getWaitMillis());
     }
 
-    /** The entry is done and never comes again, also if its time was up meanwhile. */
+    /**
+     * The entry is done and is never redelivered, even if it has timed out or become a dead letter.
+     */
     public Future<Void> acknowledge(TakenEntry entry) {
         return acknowledge(List.of(entry));
     }
 
     /** Likewise for any number. Calls that come close together share a request. */
     public Future<Void> acknowledge(List<TakenEntry> entries) {
-        return acks.add(entries.stream().map(TakenEntry::receipt).toList());
+        var parts = new ArrayList<Future<Void>>();
+        byIncarnation(entries).forEach((ids, some) -> parts.add(acks.add(ids, receipts(some))));
+        return parts.size() == 1 ? parts.get(0) : Future.join(parts).mapEmpty();
     }
 
     /**
@@ -98,15 +151,14 @@ public final class TopicGroup {
      */
     public Future<List<TakenEntry>> giveBack(
             List<TakenEntry> entries, int delayMillis, String why) {
-        return entries.isEmpty()
-                ? Future.succeededFuture(List.of())
-                : ask(
+        return askForLateOnes(
+                entries,
+                some ->
                         new GroupCommand.GiveBack(
                                 topic,
                                 name,
                                 delayMillis,
-                                entries.stream().map(one -> one.receipt().because(why)).toList()),
-                        reply -> lateOnes(entries, reply));
+                                some.stream().map(one -> one.receipt().because(why)).toList()));
     }
 
     /**
@@ -115,15 +167,43 @@ public final class TopicGroup {
      * @return those that the worker did not have any more
      */
     public Future<List<TakenEntry>> extend(List<TakenEntry> entries, int holdMillis) {
-        return entries.isEmpty()
-                ? Future.succeededFuture(List.of())
-                : ask(
-                        new GroupCommand.Extend(
-                                topic,
-                                name,
-                                holdMillis,
-                                entries.stream().map(TakenEntry::receipt).toList()),
-                        reply -> lateOnes(entries, reply));
+        return askForLateOnes(
+                entries, some -> new GroupCommand.Extend(topic, name, holdMillis, receipts(some)));
+    }
+
+    private Future<List<TakenEntry>> askForLateOnes(
+            List<TakenEntry> entries, Function<List<TakenEntry>, GroupCommand> request) {
+        var parts = new ArrayList<Future<List<TakenEntry>>>();
+        byIncarnation(entries)
+                .forEach(
+                        (ids, some) ->
+                                parts.add(
+                                        ask(
+                                                ids,
+                                                request.apply(some),
+                                                reply -> lateOnes(some, reply))));
+        return parts.size() == 1
+                ? parts.get(0)
+                : Future.join(parts)
+                        .map(
+                                all ->
+                                        parts.stream()
+                                                .flatMap(part -> part.result().stream())
+                                                .toList());
+    }
+
+    private static Map<Incarnation, List<TakenEntry>> byIncarnation(List<TakenEntry> entries) {
+        if (entries.size() == 1) {
+            return Map.of(entries.get(0).incarnation(), entries);
+        }
+        return entries.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                TakenEntry::incarnation, LinkedHashMap::new, Collectors.toList()));
+    }
+
+    private static List<Receipt> receipts(List<TakenEntry> entries) {
+        return entries.stream().map(TakenEntry::receipt).toList();
     }
 
     private static List<TakenEntry> lateOnes(List<TakenEntry> entries, Reply reply) {
@@ -160,7 +240,11 @@ public final class TopicGroup {
 
     /** How the group stands: {@code waiting}, {@code taken}, {@code overdue} and more. */
     public Future<JsonObject> state() {
-        return ask(new GroupCommand.State(topic, name), TopicGroup::json);
+        return ask(stateCommand(), TopicGroup::json);
+    }
+
+    private GroupCommand.State stateCommand() {
+        return new GroupCommand.State(topic, name);
     }
 
     /** Delivers all dead letters of the group again; completes with how many these were. */
@@ -191,14 +275,35 @@ public final class TopicGroup {
     }
 
     private <T> Future<T> ask(Command command, Function<Reply, T> read) {
-        return client.send(command)
+        return client.send(command).map(reply -> read.apply(accepted(command, reply)));
+    }
+
+    private <T> Future<T> ask(Incarnation ids, GroupCommand command, Function<Reply, T> read) {
+        return incarnations
+                .send(ids, () -> client.send(ids.pin(command)), () -> client.send(command))
                 .map(
                         reply -> {
-                            if (reply instanceof Reply.Err err) {
-                                throw WalrusClientException.refused(command, err);
+                            if (reply instanceof Reply.Err err && isDeleted(err.code())) {
+                                incarnations.forget(stateCommand(), ids);
                             }
-                            return read.apply(reply);
+                            return read.apply(accepted(command, reply));
                         });
+    }
+
+    private static Reply accepted(Command command, Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            throw WalrusClientException.refused(command, err);
+        }
+        return reply;
+    }
+
+    private static boolean isDeleted(Throwable failure) {
+        return failure instanceof WalrusClientException refused
+                && refused.errorCode().filter(TopicGroup::isDeleted).isPresent();
+    }
+
+    private static boolean isDeleted(ErrorCode code) {
+        return code == ErrorCode.NO_GROUP || code == ErrorCode.NO_TOPIC;
     }
 
     @Override

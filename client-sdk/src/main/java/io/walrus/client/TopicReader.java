@@ -13,6 +13,9 @@ import io.vertx.core.streams.ReadStream;
  * otherwise. With a named cursor it begins there and commits behind what was handed out: every
  * entry comes at least once.
  *
+ * <p>A reader belongs to the topic that has the name when the reader starts. If that topic is
+ * deleted, the stream fails with {@code NO_TOPIC}, even if another topic has the name by then.
+ *
  * <p>Cold: the first request goes out when a handler is set and there is demand, which there is
  * until {@link #pause()}. At most one batch is held ahead of the handler. Reads that may be retried
  * are, after a pause; another failure goes to the exception handler and ends the stream. Handlers
@@ -36,6 +39,7 @@ public final class TopicReader implements ReadStream<Entry> {
 
     private final Vertx vertx;
     private final TopicReaderOptions options;
+    private final PinnedTransport transport;
     private final BatchSource source;
 
     /** Null without a named cursor. */
@@ -64,8 +68,10 @@ public final class TopicReader implements ReadStream<Entry> {
     private int retries;
     private int unknownSegmentRetries;
 
-    TopicReader(Vertx vertx, VerbClient client, String topic, TopicReaderOptions options) {
+    TopicReader(Vertx vertx, PinnedTransport transport, String topic, TopicReaderOptions options) {
+        var client = new VerbClient(vertx, transport);
         this.vertx = vertx;
+        this.transport = transport;
         this.buffer = new StreamBuffer<>(vertx.getOrCreateContext());
         this.options = options;
         this.source = new BatchSource(client, topic, options.getReadBytesMax());
@@ -176,8 +182,10 @@ public final class TopicReader implements ReadStream<Entry> {
     private void read() {
         reading = true;
         if (next == null) {
-            Future<Place> start = cursor == null ? source.start(options) : cursor.load();
-            start.onComplete(this::begin, this::onFailure);
+            transport
+                    .pin()
+                    .compose(pinned -> cursor == null ? source.start(options) : cursor.load())
+                    .onComplete(this::begin, this::onFailure);
         } else {
             Future<EntryBatch> batch =
                     isFollowing && source.canWait()

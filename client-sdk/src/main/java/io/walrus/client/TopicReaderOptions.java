@@ -10,6 +10,7 @@ public final class TopicReaderOptions {
 
     private Place start = Place.FIRST;
     private Instant startTime;
+    private long topicId;
     private int readBytesMax = 256 << 10;
     private int pollMillisMax = 200;
     private int retriesMax = 50;
@@ -24,6 +25,7 @@ public final class TopicReaderOptions {
     public TopicReaderOptions(TopicReaderOptions other) {
         start = other.start;
         startTime = other.startTime;
+        topicId = other.topicId;
         readBytesMax = other.readBytesMax;
         pollMillisMax = other.pollMillisMax;
         retriesMax = other.retriesMax;
@@ -62,6 +64,25 @@ public final class TopicReaderOptions {
     /** Only what is appended from now on, that is after the reader's first request. */
     public TopicReaderOptions setStartAtEnd() {
         return setStartTime(Instant.MAX);
+    }
+
+    /**
+     * The {@code topic_id}, as {@link WalrusClient#state} returns it, of the topic that the start
+     * belongs to. Set it together with a place that was saved earlier: if the topic was deleted and
+     * created again since, the reader fails with {@code NO_TOPIC} instead of skipping entries.
+     * Default 0: the topic that has the name when the reader starts.
+     */
+    public long getTopicId() {
+        return topicId;
+    }
+
+    /** See {@link #getTopicId()}; at least 0. */
+    public TopicReaderOptions setTopicId(long topicId) {
+        if (topicId < 0) {
+            throw new IllegalArgumentException("topicId must be at least 0, got " + topicId);
+        }
+        this.topicId = topicId;
+        return this;
     }
 
     /**

@@ -11,6 +11,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.Verb;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ final class VerbClient implements WalrusClient {
 
     private final Vertx vertx;
     private final CommandTransport transport;
+    private final Incarnations incarnations = new Incarnations(System::nanoTime);
 
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
@@ -258,8 +260,10 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public TopicReader reader(String topic, TopicReaderOptions options) {
-        return new TopicReader(
-                vertx, this, TopicName.check(topic), new TopicReaderOptions(options));
+        var pinned =
+                new PinnedTransport(
+                        transport, incarnations, TopicName.check(topic), options.getTopicId());
+        return new TopicReader(vertx, pinned, topic, new TopicReaderOptions(options));
     }
 
     @Override
@@ -269,7 +273,8 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public TopicGroup group(String topic, String name) {
-        return new TopicGroup(vertx, this, TopicName.check(topic), TopicName.check(name));
+        return new TopicGroup(
+                vertx, this, incarnations, TopicName.check(topic), TopicName.check(name));
     }
 
     @Override
@@ -284,6 +289,11 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Reply> send(Command command) {
+        if (command instanceof Command.Pinned pinned
+                && pinned.verb() == Verb.TAKE
+                && pinned.waitMillis() > 0) {
+            return transport.sendApart(pinned);
+        }
         return command instanceof GroupCommand.Take take && take.waitMillis() > 0
                 ? transport.sendApart(take)
                 : transport.send(command);

@@ -3,6 +3,7 @@ package io.walrus.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
@@ -55,12 +56,17 @@ class GroupCommandsTest extends CliAtServer {
 
         assertThat(run("group", "take", "t", "g").out()).isEqualTo("hello\n");
         assertThat(server.received())
-                .endsWith(new GroupCommand.Acknowledge("t", "g", List.of(RECEIPT)));
+                .endsWith(
+                        new Command.Pinned(
+                                4, 5, new GroupCommand.Acknowledge("t", "g", List.of(RECEIPT))));
         assertThat(run("group", "take", "t", "g", "--give-back").out()).isEqualTo("hello\n");
         assertThat(server.received())
                 .endsWith(
-                        new GroupCommand.GiveBack(
-                                "t", "g", 0, List.of(RECEIPT.because("by hand"))));
+                        new Command.Pinned(
+                                4,
+                                5,
+                                new GroupCommand.GiveBack(
+                                        "t", "g", 0, List.of(RECEIPT.because("by hand")))));
     }
 
     @Test
@@ -85,7 +91,10 @@ class GroupCommandsTest extends CliAtServer {
     }
 
     private static Reply oneEntry(Request request) {
-        return request instanceof GroupCommand.Take
+        if (request instanceof GroupCommand.State) {
+            return new Reply.Json("{\"topic_id\":4,\"group_id\":5}");
+        }
+        return ((Command) request).unpinned() instanceof GroupCommand.Take
                 ? new Reply.Entries(List.of(RECEIPT.with(Buffer.buffer("hello"))))
                 : Reply.ok();
     }

@@ -61,9 +61,9 @@ class LongPollConnectionsTest {
                                 .setRequestTimeoutMillis(2_500));
         Promise<Entry> first = Promise.promise();
 
-        client.reader("t", new TopicReaderOptions())
+        client.reader("t", new TopicReaderOptions().setTopicId(1))
                 .exceptionHandler(first::tryFail)
-                .handler(first::complete);
+                .handler(first::tryComplete);
 
         assertThat(await(first.future()).payload()).hasToString("new");
         Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> verbs.size() == 5);
@@ -78,7 +78,7 @@ class LongPollConnectionsTest {
                 ScriptedServer.start(
                         vertx,
                         (conversation, request) -> {
-                            if (request instanceof Command.Read) {
+                            if (((Command) request).verb() == Verb.READ) {
                                 conversation.reply(
                                         hasWaited.get()
                                                 ? new Reply.Batch(
@@ -94,9 +94,9 @@ class LongPollConnectionsTest {
                         new WalrusClientOptions().setAddresses(server.address()).setPendingMax(1));
         Promise<Entry> first = Promise.promise();
 
-        client.reader("t", new TopicReaderOptions().setRetriesMax(1))
+        client.reader("t", new TopicReaderOptions().setTopicId(1).setRetriesMax(1))
                 .exceptionHandler(first::tryFail)
-                .handler(first::complete);
+                .handler(first::tryComplete);
 
         assertThat(await(first.future()).payload()).hasToString("new");
         await(client.close());

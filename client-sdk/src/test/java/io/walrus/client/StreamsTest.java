@@ -401,7 +401,7 @@ class StreamsTest {
                                         : new Reply.Batch(1, 1, List.of(Buffer.buffer("late"))));
         Promise<Entry> first = Promise.promise();
 
-        client.reader("t", new TopicReaderOptions().setPollMillisMax(5))
+        client.reader("t", new TopicReaderOptions().setPollMillisMax(5).setTopicId(1))
                 .handler(first::tryComplete);
 
         assertThat(await(first.future())).isEqualTo(new Entry(1, 0, 1, Buffer.buffer("late")));
@@ -536,7 +536,7 @@ class StreamsTest {
         WalrusClient client =
                 client(
                         request ->
-                                request instanceof Command.Read
+                                request instanceof Command.Read || request instanceof Command.State
                                         ? twoSegments(request)
                                         : log.apply(request));
         TopicWriter writer = client.writer("copy");
@@ -552,6 +552,9 @@ class StreamsTest {
     }
 
     private static Reply twoSegments(Object request) {
+        if (request instanceof Command.State) {
+            return new Reply.Json("{}");
+        }
         if (!(request instanceof Command.Read read)) {
             return Reply.ok();
         }

@@ -24,6 +24,11 @@ final class LocalTransport implements CommandTransport {
     }
 
     @Override
+    public Future<Reply> sendApart(Command.Pinned command) {
+        return send(command);
+    }
+
+    @Override
     public Future<Void> close() {
         return connection.close();
     }

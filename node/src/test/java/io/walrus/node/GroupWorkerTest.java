@@ -17,6 +17,7 @@ import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -234,6 +235,9 @@ class GroupWorkerTest {
                 new CommandTransport() {
                     @Override
                     public Future<Reply> send(Command command) {
+                        if (command instanceof GroupCommand.State) {
+                            return client.send(command);
+                        }
                         return client.send(command)
                                 .compose(
                                         reply -> {

@@ -35,7 +35,10 @@ public final class DurableMessage<T> implements Message<T> {
         this.deliveries = deliveries;
     }
 
-    /** Where the message is in its topic: the same each time that it comes, and no other's. */
+    /**
+     * Where the message is in its topic: the same for each delivery, and unique until the topic is
+     * deleted.
+     */
     public Place place() {
         return place;
     }

@@ -1,0 +1,51 @@
+package io.walrus.client;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+
+/**
+ * The ids that distinguish a topic and a group from earlier and later ones with the same names. An
+ * id of 0 matches any.
+ */
+record Incarnation(long topicId, long groupId) {
+
+    static final Incarnation ANY = new Incarnation(0, 0);
+
+    /** The ids in a reply to STATE or GROUP; {@link #ANY} if the server does not report them. */
+    static Incarnation in(Reply reply) {
+        if (!(reply instanceof Reply.Json json)) {
+            return ANY;
+        }
+        try {
+            var state = new JsonObject(json.text());
+            return new Incarnation(id(state, "topic_id"), id(state, "group_id"));
+        } catch (DecodeException notAnObject) {
+            return ANY;
+        }
+    }
+
+    /** Like {@link #in}, but throws if a server that knows the verb has refused the question. */
+    static Incarnation answerTo(Command question, Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            WalrusClientException refused = WalrusClientException.refused(question, err);
+            if (!UnsupportedVerb.isCauseOf(refused)) {
+                throw refused;
+            }
+        }
+        return in(reply);
+    }
+
+    private static long id(JsonObject state, String key) {
+        return state.getValue(key) instanceof Number id ? Math.max(0, id.longValue()) : 0;
+    }
+
+    boolean isAny() {
+        return topicId == 0 && groupId == 0;
+    }
+
+    Command.Pinned pin(Command.OnTopic request) {
+        return new Command.Pinned(topicId, groupId, request);
+    }
+}
