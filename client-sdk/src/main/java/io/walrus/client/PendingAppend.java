@@ -27,7 +27,7 @@ final class PendingAppend {
     /** Its rank among the appends to its topic. */
     long number;
 
-    /** Which topic of that name it was numbered for, see {@link SegmentLookup.Found}. */
+    /** Which topic of that name it was last sent to, see {@link SegmentLookup.Found}. */
     long topicId;
 
     /** Why the last try came back; null if it was not tried. */

@@ -25,10 +25,12 @@ final class SegmentLookup {
 
     private final String topic;
     private final LeaderConnections leaders;
+    private final Incarnations incarnations;
 
-    SegmentLookup(String topic, LeaderConnections leaders) {
+    SegmentLookup(String topic, LeaderConnections leaders, Incarnations incarnations) {
         this.topic = topic;
         this.leaders = leaders;
+        this.incarnations = incarnations;
     }
 
     /** Where the next append goes. */
@@ -63,10 +65,18 @@ final class SegmentLookup {
         return state.getValue(key) instanceof Number number ? number.longValue() : 0;
     }
 
-    /** Where that was stored; empty if it is not in its segment and never will be. */
-    Future<Optional<Place>> find(Command.AppendNumbered tried) {
+    /**
+     * Where that was stored; empty if it is not in its segment and never will be.
+     *
+     * @param topicId the newest one known, so that a node that is behind does not search a deleted
+     *     topic
+     */
+    Future<Optional<Place>> find(Command.AppendNumbered tried, long topicId) {
         var question = new Command.Find(topic, tried.segment(), tried.producer(), tried.sequence());
-        return leaders.ask(question).transform(answer -> placeIn(question, answer));
+        var ids = new Incarnation(topicId, 0);
+        return incarnations
+                .send(ids, () -> leaders.ask(ids.pin(question)), () -> leaders.ask(question))
+                .transform(answer -> placeIn(question, answer));
     }
 
     private static Future<Optional<Place>> placeIn(

@@ -4,6 +4,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -78,7 +79,7 @@ final class TopicProducer {
         this.owner = owner;
         this.any = any;
         this.leaders = leaders;
-        this.lookup = new SegmentLookup(topic, leaders);
+        this.lookup = new SegmentLookup(topic, leaders, new Incarnations(owner::nowNanos));
         this.timeouts = new AppendTimeouts(owner, appends, this::giveUp, this::advance);
         this.stalls = new StallDetector(owner, appends::isAnySent, this::onStall);
         this.unavailable = new UnavailableSegments(Math.min(SILENT_MILLIS, owner.tryMillis()));
@@ -201,7 +202,7 @@ final class TopicProducer {
         }
         List<PendingAppend> open = appends.waitingWithUnknownOutcome();
         List<PendingAppend> older = open.stream().filter(one -> segmentOf(one) < segment).toList();
-        if (open.stream().anyMatch(one -> segmentOf(one) > segment)) {
+        if (open.stream().anyMatch(this::isAhead)) {
             recover();
         } else if (!older.isEmpty()) {
             find(older);
@@ -219,6 +220,11 @@ final class TopicProducer {
         return 0 < open.topicId && open.topicId < topicId && segment < segmentOf(open);
     }
 
+    /** The node that was asked for the open segment does not know its segment or its topic yet. */
+    private boolean isAhead(PendingAppend open) {
+        return segmentOf(open) > segment || 0 < topicId && topicId < open.topicId;
+    }
+
     private static int segmentOf(PendingAppend open) {
         return open.sent().segment();
     }
@@ -232,7 +238,6 @@ final class TopicProducer {
         int sentMax = isNumberingSupported ? Math.min(numbers.inFlightMax(), SENT_MAX) : SENT_MAX;
         while (appends.isAnyWaiting() && appends.sentCount() < sentMax) {
             PendingAppend append = appends.firstWaiting();
-            append.topicId = topicId;
             send(
                     append,
                     isNumberingSupported ? numbers.number(append, topic, segment) : append.plain);
@@ -240,6 +245,7 @@ final class TopicProducer {
     }
 
     private void send(PendingAppend append, Command command) {
+        append.topicId = topicId;
         appends.send(append);
         stalls.watch();
         connection.sendTry(command).onComplete(answer -> onAnswer(append, command, answer));
@@ -327,7 +333,7 @@ final class TopicProducer {
     }
 
     private Future<Optional<Place>> find(PendingAppend append, long askedNanos) {
-        return lookup.find(append.sent())
+        return lookup.find(append.sent(), topicId)
                 .onComplete(
                         place -> onFound(append, place),
                         why -> onFindFailed(append, why, askedNanos));
@@ -346,7 +352,11 @@ final class TopicProducer {
     private void onFindFailed(PendingAppend append, Throwable why, long askedNanos) {
         append.lastFailure = (WalrusClientException) why;
         unavailable.failed(segmentOf(append), append.lastFailure, askedNanos);
-        if (isPermanent(append.lastFailure) && !AppendFailures.isBehind(append.lastFailure)) {
+        // After NO_TOPIC, the next lookup shows whether another topic has the name.
+        boolean isDeleted = append.lastFailure.errorCode().equals(Optional.of(ErrorCode.NO_TOPIC));
+        if (isPermanent(append.lastFailure)
+                && !AppendFailures.isBehind(append.lastFailure)
+                && !isDeleted) {
             giveUp(append, append.lastFailure);
         }
     }

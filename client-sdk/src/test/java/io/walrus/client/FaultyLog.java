@@ -78,7 +78,8 @@ final class FaultyLog {
         if (request instanceof Command.AppendNumbered append) {
             return append(append);
         }
-        if (request instanceof Command.Find find) {
+        if (request instanceof Command.Pinned pinned
+                && pinned.request() instanceof Command.Find find) {
             return find(find);
         }
         return new Reply.Json("{\"topic_id\":1,\"current_segment\":" + segments.size() + "}");

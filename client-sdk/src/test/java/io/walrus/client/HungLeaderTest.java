@@ -93,7 +93,10 @@ class HungLeaderTest {
         WalrusClient client = clientOf(other);
         assertThat(await(client.append("t", Buffer.buffer("a")))).isEqualTo(new Place(2, 0));
         assertThat(other.received())
-                .anyMatch(request -> request instanceof Command.Find find && find.segment() == 1);
+                .anyMatch(
+                        request ->
+                                ((Command) request).unpinned() instanceof Command.Find find
+                                        && find.segment() == 1);
         assertThat(await(client.append("t", Buffer.buffer("b"))).segment()).isEqualTo(2);
     }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -119,7 +120,8 @@ class StoredOnceTest {
                                         conversation.close();
                                     } else if (isForSegment(2, request)) {
                                         conversation.reply(new Reply.Place(2, 0));
-                                    } else if (request instanceof Command.Find) {
+                                    } else if (((Command) request).unpinned()
+                                            instanceof Command.Find) {
                                         if (!lost.compareAndSet(null, conversation)) {
                                             conversation.reply(Reply.empty());
                                         }
@@ -175,6 +177,34 @@ class StoredOnceTest {
                             }
                         });
         assertThat(await(client.append("t", Buffer.buffer("a")))).isEqualTo(new Place(1, 0));
+    }
+
+    @Test
+    void appendIsNotLookedForInADeletedTopicThatANodeStillShows() {
+        var lookups = new AtomicInteger();
+        var appends = new AtomicInteger();
+        Function<Request, Reply> script =
+                request -> {
+                    if (request instanceof Command.State) {
+                        boolean isBehind = lookups.incrementAndGet() == 2;
+                        topicId.set(isBehind ? 5 : 9);
+                        segment.set(lookups.get() == 1 ? 1 : 2);
+                    } else if (request instanceof Command.AppendNumbered) {
+                        return appends.incrementAndGet() == 1
+                                ? new Reply.Err(ErrorCode.UNKNOWN, "stored, but not confirmed")
+                                : new Reply.Place(2, 0);
+                    } else if (((Command) request).unpinned() instanceof Command.Find) {
+                        // Without the new id, a node that is behind searches the deleted topic.
+                        return request instanceof Command.Pinned pinned && pinned.topicId() == 9
+                                ? new Reply.Place(1, 0)
+                                : Reply.empty();
+                    }
+                    return state();
+                };
+        WalrusClient client = client(keep(ScriptedServer.answering(vertx, script)));
+
+        assertThat(await(client.append("t", Buffer.buffer("a")))).isEqualTo(new Place(1, 0));
+        assertThat(appends).hasValue(1);
     }
 
     @Test
@@ -389,7 +419,7 @@ class StoredOnceTest {
 
     private ScriptedServer server(
             BiConsumer<ScriptedServer.Conversation, Command.AppendNumbered> onAppend,
-            java.util.function.Function<Command.Find, Reply> onFind) {
+            Function<Command.Find, Reply> onFind) {
         return keep(
                 ScriptedServer.start(
                         vertx,
@@ -400,10 +430,10 @@ class StoredOnceTest {
             ScriptedServer.Conversation conversation,
             Request request,
             BiConsumer<ScriptedServer.Conversation, Command.AppendNumbered> onAppend,
-            java.util.function.Function<Command.Find, Reply> onFind) {
+            Function<Command.Find, Reply> onFind) {
         if (request instanceof Command.AppendNumbered append) {
             onAppend.accept(conversation, append);
-        } else if (request instanceof Command.Find find) {
+        } else if (((Command) request).unpinned() instanceof Command.Find find) {
             conversation.reply(onFind.apply(find));
         } else {
             conversation.reply(state());
