@@ -56,11 +56,13 @@ final class CursorCommitCommand implements Runnable {
         }
         PlaceParser word = PlaceParser.parse(command, "PLACE", text);
         ServerConnection connection = group.root().connect(command, server);
+        long topicId = word.topicId(connection, topic);
         Place place = word.in(connection.client(), topic);
         if (isBackAllowed) {
-            connection.call(seek(connection, place));
+            connection.call(topicId, seek(connection, place));
         } else {
-            connection.call(new Command.Commit(topic, name, place.segment(), place.offset()));
+            connection.call(
+                    topicId, new Command.Commit(topic, name, place.segment(), place.offset()));
         }
         group.root().note("OK " + place);
     }

@@ -40,7 +40,8 @@ final class CursorSkipCommand implements Runnable {
         WalrusCommand.topic(command, topic);
         PlaceParser word = text == null ? null : PlaceParser.parse(command, "PLACE", text);
         ServerConnection connection = group.root().connect(command, server);
-        var at = (Reply.Place) connection.call(skip(connection, word));
+        long topicId = word == null ? 0 : word.topicId(connection, topic);
+        var at = (Reply.Place) connection.call(topicId, skip(connection, word));
         group.root().note("OK " + new Place(at.segment(), at.offset()));
     }
 

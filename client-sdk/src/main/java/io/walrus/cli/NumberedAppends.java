@@ -49,23 +49,24 @@ final class NumberedAppends {
     int append(long producer, long sequence, List<Buffer> entries, int from) {
         int unsearched = from;
         long topicBefore = topicId;
-        calls.begin();
+        RetryingCalls pinned = calls.forTopic(topicId);
+        pinned.begin();
         while (true) {
             for (; unsearched < openSegment; unsearched++) {
                 var question = new Command.Find(topic, unsearched, producer, sequence);
-                if (calls.ask(question) instanceof Reply.Place place) {
+                if (pinned.ask(question) instanceof Reply.Place place) {
                     return place.segment();
                 }
             }
             // The open segment stores the same numbers once, however often they are sent.
             Reply reply =
-                    calls.tryOnce(
+                    pinned.tryOnce(
                             new Command.AppendNumbered(
                                     topic, openSegment, producer, sequence, entries));
             if (reply instanceof Reply.Place place) {
                 return place.segment();
             }
-            calls.pauseOrFail((Reply.Err) reply);
+            pinned.pauseOrFail((Reply.Err) reply);
             findOpenSegment();
             if (topicId != topicBefore) {
                 throw new CliFailure(

@@ -65,6 +65,14 @@ final class PlaceParser {
         return named == null && time == null;
     }
 
+    /**
+     * The id of the topic in which {@link #in} is about to look the place up; 0 for a place that is
+     * given literally.
+     */
+    long topicId(ServerConnection connection, String topic) {
+        return named == null ? connection.topicId(topic) : 0;
+    }
+
     /** The place in a topic; its end, or a time, is asked for. */
     Place in(WalrusClient client, String topic) {
         if (time != null) {

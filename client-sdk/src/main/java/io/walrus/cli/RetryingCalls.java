@@ -21,15 +21,26 @@ final class RetryingCalls {
     private static final int PAUSE_MILLIS = 300;
 
     private final ServerConnection connection;
+    private final long topicId;
     private long sinceNanos;
     private WalrusClientException unanswered;
 
     RetryingCalls(ServerConnection connection) {
+        this(connection, 0);
+    }
+
+    private RetryingCalls(ServerConnection connection, long topicId) {
         this.connection = connection;
+        this.topicId = topicId;
+    }
+
+    /** Calls that fail once the topic with that id is deleted; not for STATE. */
+    RetryingCalls forTopic(long id) {
+        return new RetryingCalls(connection, id);
     }
 
     /** The reply; an error that another try would bring too is a {@link CliFailure}. */
-    Reply ask(Command command) {
+    Reply ask(Command.OnTopic command) {
         begin();
         Reply reply = tryOnce(command);
         while (reply instanceof Reply.Err err) {
@@ -45,12 +56,11 @@ final class RetryingCalls {
     }
 
     /** One try; a server that is not reached, or does not answer, is an error. */
-    Reply tryOnce(Command command) {
+    Reply tryOnce(Command.OnTopic command) {
         unanswered = null;
         try {
             return connection
-                    .client()
-                    .send(command)
+                    .send(topicId, command)
                     .toCompletionStage()
                     .toCompletableFuture()
                     .join();

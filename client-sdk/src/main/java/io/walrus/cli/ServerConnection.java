@@ -8,6 +8,8 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -21,6 +23,7 @@ final class ServerConnection implements AutoCloseable {
     private final Vertx vertx;
     private final WalrusClientOptions options;
     private final WalrusClient client;
+    private volatile boolean serverHasPrefix = true;
 
     ServerConnection(WalrusClientOptions options) {
         vertx = plainVertx(1);
@@ -61,6 +64,49 @@ final class ServerConnection implements AutoCloseable {
             throw refused(err);
         }
         return reply;
+    }
+
+    /** Like {@link #call(Command)}, for the topic with that id only; 0 stands for any. */
+    Reply call(long topicId, Command.OnTopic command) {
+        Reply reply = await(send(topicId, command));
+        if (reply instanceof Reply.Err err) {
+            throw refused(err);
+        }
+        return reply;
+    }
+
+    /** The id of the topic that has the name now; 0 if the server does not report it. */
+    long topicId(String topic) {
+        return StateTable.parse((Reply.Json) call(new Command.State(topic)))
+                .getLong("topic_id", 0L);
+    }
+
+    /**
+     * Sends a command for the topic with that id only. The id is left out if it is 0, if the server
+     * is too old for it, or if the frame has no room for it.
+     */
+    Future<Reply> send(long topicId, Command.OnTopic command) {
+        if (topicId == 0 || !serverHasPrefix) {
+            return client.send(command);
+        }
+        var pinned = new Command.Pinned(topicId, 0, command);
+        if (CommandWriter.bodyBytesMax(pinned) > options.getFrameBytesMax()) {
+            return client.send(command);
+        }
+        return client.send(pinned)
+                .compose(
+                        reply ->
+                                isNoCommand(reply)
+                                        ? client.send(command)
+                                                .onSuccess(
+                                                        plain ->
+                                                                serverHasPrefix =
+                                                                        isNoCommand(plain))
+                                        : Future.succeededFuture(reply));
+    }
+
+    private static boolean isNoCommand(Reply reply) {
+        return reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND;
     }
 
     /** Sends a command and waits for its reply, ERR included. */

@@ -4,7 +4,6 @@ import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
-import io.walrus.protocol.Command;
 import java.time.Duration;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -85,9 +84,10 @@ final class TailCommand implements Runnable {
         }
         ServerConnection connection = root.connect(spec.commandLine(), server);
         // Asked first, so that a missing topic or server is reported at once and not retried.
-        connection.call(new Command.State(name));
+        long topicId = connection.topicId(name);
         TopicReaderOptions options =
                 new TopicReaderOptions()
+                        .setTopicId(topicId)
                         .setStart(start(connection, name, word))
                         .setEndingAtEnd(!isFollowing)
                         .setRetriesMax(isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX);

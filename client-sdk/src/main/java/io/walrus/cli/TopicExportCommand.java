@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -56,22 +57,21 @@ final class TopicExportCommand implements Runnable {
     @Option(names = "--gzip", description = "Compress, whatever the file's name.")
     private boolean isGzip;
 
+    /** Bound to the topic that had the name when the export began. */
+    private RetryingCalls calls;
+
     @Override
     public void run() {
         String name = WalrusCommand.topic(spec.commandLine(), topic);
         PlaceParser start =
                 from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
-        connection.call(new Command.State(name));
+        calls = new RetryingCalls(connection).forTopic(connection.topicId(name));
         try {
             if (file.equals(STANDARD_OUTPUT)) {
                 OutputStream out = group.root().streams().out();
                 GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
-                write(
-                        connection,
-                        name,
-                        start(connection, name, start),
-                        zipped == null ? out : zipped);
+                write(name, start(connection, name, start), zipped == null ? out : zipped);
                 if (zipped != null) {
                     zipped.finish();
                 }
@@ -109,19 +109,19 @@ final class TopicExportCommand implements Runnable {
                             file
                                     + " has entries already, and goes on behind them; leave --from out, or name another file");
                 }
-                checkIsOf(connection, name, last);
+                checkIsOf(name, last);
                 start = new Place(last.place().segment(), last.place().offset() + 1);
                 group.root().note("going on behind entry " + last.place() + " of " + file);
             } else {
                 start = start(connection, name, from);
             }
-            write(connection, name, start, target.out());
+            write(name, start, target.out());
         }
     }
 
     /** A topic of that name may have been deleted and created again. */
-    private void checkIsOf(ServerConnection connection, String name, EntryLine last) {
-        var entries = new TimedEntries(new RetryingCalls(connection), name, last.place());
+    private void checkIsOf(String name, EntryLine last) {
+        var entries = new TimedEntries(calls, name, last.place());
         List<EntryLine> there = entries.read();
         if (entries.hasMissed()) {
             // What the topic keeps begins later; the note at the end says so.
@@ -142,10 +142,10 @@ final class TopicExportCommand implements Runnable {
         }
     }
 
-    private void write(ServerConnection connection, String name, Place start, OutputStream out)
-            throws IOException {
-        Place end = ServerConnection.await(connection.client().end(name));
-        TimedEntries entries = new TimedEntries(new RetryingCalls(connection), name, start);
+    private void write(String name, Place start, OutputStream out) throws IOException {
+        var last = (Reply.Place) calls.ask(new Command.PlaceAt(name, Long.MAX_VALUE));
+        var end = new Place(last.segment(), last.offset());
+        TimedEntries entries = new TimedEntries(calls, name, start);
         long count = 0;
         while (entries.next().compareTo(end) < 0) {
             List<EntryLine> batch = entries.read();
