@@ -31,7 +31,7 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
          */
         TAKE,
         /**
-         * Done for good. An entry that is not pending may have a letter, which no longer counts.
+         * Permanently done. An entry that is not pending may have a letter, which no longer counts.
          */
         ACKNOWLEDGE,
         /** Given back by their worker. */

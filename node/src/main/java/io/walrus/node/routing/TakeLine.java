@@ -116,7 +116,7 @@ final class TakeLine {
         waiting.addFirst(first);
     }
 
-    /** Only a coordinator can say that nothing is there, so EMPTY never stands in for an error. */
+    /** Only a coordinator can say that nothing is there, so EMPTY never replaces an error. */
     private synchronized void note(Reply reply) {
         if (!(reply instanceof Reply.Err err)) {
             whenLate = Reply.empty();
