@@ -142,7 +142,7 @@ public final class SegmentReader {
                         });
     }
 
-    /** The refusal of a node that cannot tell whether the topic has further entries. */
+    /** The refusal of a node that does not know whether the topic has further entries. */
     private RefusedException notLeading(StoredSegment held) {
         return new RefusedException(
                 ErrorCode.NO_LEADER,

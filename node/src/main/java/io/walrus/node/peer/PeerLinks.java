@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
@@ -87,23 +86,14 @@ public final class PeerLinks {
     /** A refused connection fails at once each time, so only time-outs open the circuit. */
     private Future<Reply> withinBriefTime(Future<Reply> answer, CircuitBreaker breaker) {
         Promise<Reply> first = Promise.promise();
-        // The timer outlives the request, and must not keep its reply in memory.
-        var waiting = new AtomicReference<>(first);
-        answer.onComplete(
-                result -> {
-                    if (waiting.getAndSet(null) != null) {
-                        first.handle(result);
-                    }
-                });
-        scheduler.schedule(
-                requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
-                () -> {
-                    Promise<Reply> late = waiting.getAndSet(null);
-                    if (late != null) {
-                        breaker.late();
-                        late.fail("no reply in time");
-                    }
-                });
+        Runnable cancel =
+                scheduler.scheduleTimeout(
+                        requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
+                        () -> {
+                            breaker.late();
+                            first.tryFail("no reply in time");
+                        });
+        answer.onComplete(ended -> cancel.run()).onComplete(first::tryComplete, first::tryFail);
         return first.future();
     }
 

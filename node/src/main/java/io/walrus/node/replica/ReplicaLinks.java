@@ -67,7 +67,7 @@ final class ReplicaLinks {
     }
 
     /**
-     * Any other request about a segment; entries do not wait behind it. Fails with a {@link
+     * Any other request about a segment; it does not delay entries. Fails with a {@link
      * RefusedException} that names the node if the reply is an error, or if none came.
      */
     CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {

@@ -92,8 +92,15 @@ final class SealQuorum {
         var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
         var quorum = new SealQuorum(links, segment, state, request, targets, work);
         targets.first().forEach(quorum::ask);
-        links.scheduler().schedule(SPARES_AFTER_MILLIS, quorum::askSpares);
-        links.scheduler().schedule(MILLIS_MAX, () -> quorum.fail(ErrorCode.UNKNOWN));
+        Runnable noSpares =
+                links.scheduler().scheduleTimeout(SPARES_AFTER_MILLIS, quorum::askSpares);
+        Runnable noLimit =
+                links.scheduler().scheduleTimeout(MILLIS_MAX, () -> quorum.fail(ErrorCode.UNKNOWN));
+        quorum.done.whenComplete(
+                (holders, failure) -> {
+                    noSpares.run();
+                    noLimit.run();
+                });
         return quorum.done;
     }
 

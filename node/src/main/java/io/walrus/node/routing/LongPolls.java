@@ -42,7 +42,7 @@ import java.util.function.LongSupplier;
  * LeaderWatches} reports an entry and at each tick, with a WAIT of no duration, so that it blocks
  * no other replies there.
  *
- * <p>Only the holder of the lease knows that there is no entry. If it cannot be asked at the
+ * <p>Only the holder of the lease knows that nothing has arrived. If it cannot be asked at the
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
  * Any thread; nothing blocks.
  */

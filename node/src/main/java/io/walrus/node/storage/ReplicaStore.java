@@ -138,7 +138,14 @@ public final class ReplicaStore {
     /** How many entries of the segment are here, whether or not readers may see them. */
     public long count(StoredSegment segment) {
         String stream = streamOf(segment);
-        return wal.exists(stream) ? wal.endOffset(stream) : 0;
+        try {
+            return wal.exists(stream) ? wal.endOffset(stream) : 0;
+        } catch (WalException refused) {
+            if (refused.kind() == WalException.Kind.NO_TOPIC) {
+                return 0;
+            }
+            throw refused;
+        }
     }
 
     /** Whether this copy has unreadable entries, or may lack entries that it once confirmed. */

@@ -1,7 +1,9 @@
 package io.walrus.node.task;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The clocks and timers of one node. Thread-safe. */
 public interface Scheduler {
@@ -14,6 +16,17 @@ public interface Scheduler {
 
     /** Runs work after a delay, unless the node has stopped by then. The work must not block. */
     void schedule(long delayMillis, Runnable work);
+
+    /**
+     * As {@link #schedule}, for work that is usually not needed.
+     *
+     * @return cancels the work if it has not begun, and releases what it refers to
+     */
+    default Runnable scheduleTimeout(long delayMillis, Runnable work) {
+        var pending = new AtomicReference<>(Optional.of(work));
+        schedule(delayMillis, () -> pending.getAndSet(Optional.empty()).ifPresent(Runnable::run));
+        return () -> pending.set(Optional.empty());
+    }
 
     /** Completes after a delay, or at once if that is 0. */
     default CompletionStage<Void> delay(long millis) {

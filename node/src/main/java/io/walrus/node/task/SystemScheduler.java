@@ -1,5 +1,6 @@
 package io.walrus.node.task;
 
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +31,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
                         new ThreadPoolExecutor.DiscardPolicy());
         timers.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         timers.allowCoreThreadTimeOut(true);
+        timers.setRemoveOnCancelPolicy(true);
     }
 
     @Override
@@ -44,7 +46,14 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
 
     @Override
     public void schedule(long delayMillis, Runnable work) {
-        var unused = timers.schedule(() -> run(work), delayMillis, TimeUnit.MILLISECONDS);
+        scheduleTimeout(delayMillis, work);
+    }
+
+    @Override
+    public Runnable scheduleTimeout(long delayMillis, Runnable work) {
+        ScheduledFuture<?> timer =
+                timers.schedule(() -> run(work), delayMillis, TimeUnit.MILLISECONDS);
+        return () -> timer.cancel(false);
     }
 
     private static void run(Runnable work) {
