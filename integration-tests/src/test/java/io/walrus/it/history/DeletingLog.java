@@ -49,7 +49,7 @@ final class DeletingLog {
     private final List<Runnable> steps = new ArrayList<>();
 
     /** The effects of calls that have timed out. */
-    private final List<Runnable> late = new ArrayList<>();
+    private final List<Supplier<Runnable>> late = new ArrayList<>();
 
     private final List<PlacedValue> log = new ArrayList<>();
     private final Map<Long, Long> sealed = new HashMap<>();
@@ -83,8 +83,9 @@ final class DeletingLog {
         recorder.faultBegins("cut");
         faulty = true;
         work();
-        late.forEach(Runnable::run);
-        late.clear();
+        while (!late.isEmpty()) {
+            happenLate(0);
+        }
         faulty = false;
         recorder.mustWork("cut");
         work();
@@ -107,10 +108,15 @@ final class DeletingLog {
                 steps.remove(random.nextInt(steps.size())).run();
             }
             if (!late.isEmpty() && random.nextInt(10) == 0) {
-                late.remove(random.nextInt(late.size())).run();
+                happenLate(random.nextInt(late.size()));
             }
         }
         alone(() -> {});
+    }
+
+    /** The caller has given up, so the answer is dropped. */
+    private void happenLate(int index) {
+        Runnable unused = late.remove(index).get();
     }
 
     private void alone(Runnable call) {
@@ -145,7 +151,7 @@ final class DeletingLog {
     private void call(Supplier<Runnable> effect, Consumer<String> unknown) {
         if (faulty && random.nextInt(6) == 0) {
             if (random.nextBoolean()) {
-                late.add(effect::get);
+                late.add(effect);
             }
             if (random.nextBoolean()) {
                 steps.add(() -> unknown.accept("timeout"));
