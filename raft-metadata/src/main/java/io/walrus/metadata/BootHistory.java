@@ -10,17 +10,18 @@ import java.util.random.RandomGenerator;
  * <p>Boot numbers grow by a random step. A restored copy therefore takes other numbers than the
  * original did, and its history lacks the boots that the original had after the copy was made.
  *
- * @param confirmed the latest boot that this directory saw registered, or 0 for a new store; every
- *     boot up to this one counts as part of the history
- * @param unconfirmed the boots since then in ascending order, which other members may have seen
+ * @param floor every boot up to this one counts as part of the history; 0 for a new store
+ * @param recent the boots since then, in ascending order
  */
-public record BootHistory(long confirmed, List<Long> unconfirmed) {
+public record BootHistory(long floor, List<Long> recent) {
 
     /** The history of a store that has never been started. */
     public static final BootHistory NONE = upTo(0);
 
     /** The whole history must fit into the handshake between two members. */
-    static final int UNCONFIRMED_MAX = 100;
+    static final int RECENT_MAX = 100;
+
+    private static final int KEPT_WHEN_REGISTERED = 10;
 
     /** Random steps use half of each range; the rest is for a billion starts with a step of 1. */
     private static final long RANDOM_RANGE = 1L << 30;
@@ -28,7 +29,7 @@ public record BootHistory(long confirmed, List<Long> unconfirmed) {
     private static final int STEPS_IN_RANGE_BITS = 15;
 
     public BootHistory {
-        unconfirmed = List.copyOf(unconfirmed);
+        recent = List.copyOf(recent);
     }
 
     /** The history of a directory of which only the latest boot is known. */
@@ -38,28 +39,34 @@ public record BootHistory(long confirmed, List<Long> unconfirmed) {
 
     /** Returns the latest boot. */
     public long current() {
-        return unconfirmed.isEmpty() ? confirmed : unconfirmed.get(unconfirmed.size() - 1);
+        return recent.isEmpty() ? floor : recent.get(recent.size() - 1);
     }
 
     /** Returns the history after one more start. It must be durable before the boot is used. */
     public BootHistory booted(RandomGenerator random) {
-        List<Long> boots = new ArrayList<>(unconfirmed);
+        List<Long> boots = new ArrayList<>(recent);
         boots.add(bootAfter(current(), random));
-        if (boots.size() > UNCONFIRMED_MAX) {
+        if (boots.size() > RECENT_MAX) {
             // A member that went down saw one of the first, and one that is up sees the last.
-            boots.remove(UNCONFIRMED_MAX / 2);
+            boots.remove(RECENT_MAX / 2);
         }
-        return new BootHistory(confirmed, boots);
+        return new BootHistory(floor, boots);
     }
 
-    /** Returns the history once the cluster has registered the current boot. */
+    /**
+     * Returns the history once the cluster has registered the current boot. The last few boots stay
+     * listed, because an old copy may get itself registered by members that know no better.
+     */
     public BootHistory registered() {
-        return upTo(current());
+        int dropped = recent.size() - KEPT_WHEN_REGISTERED;
+        return dropped <= 0
+                ? this
+                : new BootHistory(recent.get(dropped - 1), recent.subList(dropped, recent.size()));
     }
 
     /** Returns whether this directory has been through that boot of its store. */
     public boolean includes(long boot) {
-        return boot <= confirmed || unconfirmed.contains(boot);
+        return boot <= floor || recent.contains(boot);
     }
 
     /**

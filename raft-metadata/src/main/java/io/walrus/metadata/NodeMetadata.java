@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param clientPort port its clients connect to
  * @param storeId identity of its data directory; a node that lost its directory comes back with
  *     another one
- * @param boot how often that store was started; grows with every start
+ * @param boot identifies one run of that store; grows with every start, see {@link BootHistory}
  * @param raftName what the Raft group calls it, for the life of its store: the address that it
  *     joined with, unless another member had that name already
  */

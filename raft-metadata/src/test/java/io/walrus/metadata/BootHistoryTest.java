@@ -31,6 +31,14 @@ class BootHistoryTest {
     }
 
     @Test
+    void oldCopyIsStillRecognisedAfterItGotItselfRegistered() {
+        for (int attempt = 0; attempt < 100; attempt++) {
+            long original = backup.booted(random).current();
+            assertThat(backup.booted(random).registered().includes(original)).isFalse();
+        }
+    }
+
+    @Test
     void directoryDescendsFromEachOfItsOwnBoots() {
         BootHistory seenByOthersOnly = backup.booted(random);
         BootHistory now = seenByOthersOnly.booted(random);
@@ -52,7 +60,7 @@ class BootHistoryTest {
             assertThat(history.includes(previous)).isTrue();
         }
         assertThat(history.includes(first.current())).isTrue();
-        assertThat(history.unconfirmed()).hasSize(BootHistory.UNCONFIRMED_MAX);
+        assertThat(history.recent()).hasSize(BootHistory.RECENT_MAX);
     }
 
     @Test

@@ -88,7 +88,7 @@ final class MetadataDependencyRulesTest {
                 .areTopLevelClasses()
                 .should()
                 .haveNameMatching(
-                        ".*\\.(RaftMetadata|RaftMetadataOptions|RaftStatus|MetadataStartException|NodeRemovedException|CopiedDirectoryException|SecondClusterException|PortRpcFactory)")
+                        ".*\\.(RaftMetadata|RaftMetadataOptions|RaftStatus|MetadataStartException|NodeRemovedException|CopiedDirectoryException|OutdatedDirectoryException|ClusterReplacedException|SecondClusterException|PortRpcFactory)")
                 .check(CLASSES);
     }
 

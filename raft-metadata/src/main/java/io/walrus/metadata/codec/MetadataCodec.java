@@ -23,8 +23,10 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Optional;
 
 /**
  * Turns proposals, outcomes and states into bytes and back.
@@ -61,6 +63,15 @@ public final class MetadataCodec {
 
     public Proposal decodeProposal(byte[] bytes) {
         return decode("proposal", Proposal.class, bytes);
+    }
+
+    /** Returns the node that an encoded proposal registers. Other commands are not decoded. */
+    public Optional<NodeMetadata> registrationIn(byte[] proposal) {
+        return new String(proposal, StandardCharsets.ISO_8859_1).contains("\"register-node\"")
+                        && decodeProposal(proposal).command()
+                                instanceof MetadataCommand.RegisterNode register
+                ? Optional.of(register.node())
+                : Optional.empty();
     }
 
     public byte[] encodeOutcome(Outcome outcome) {

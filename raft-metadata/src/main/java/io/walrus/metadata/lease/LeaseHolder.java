@@ -8,7 +8,7 @@ import java.util.Objects;
  *
  * @param nodeId the node, from 1
  * @param storeId its data directory's identity
- * @param boot how often that store was started
+ * @param boot identifies one run of that store
  */
 public record LeaseHolder(int nodeId, String storeId, long boot) {
     public LeaseHolder {

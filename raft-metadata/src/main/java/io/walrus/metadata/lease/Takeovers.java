@@ -196,7 +196,7 @@ public final class Takeovers {
      */
     @SuppressWarnings(
             "ReferenceEquality") // An unchanged map is the same object, which is cheaper to
-                                 // compare.
+    // compare.
     private void takeOverFromLostStores(ClusterMetadata view, long nowNanos) {
         if (view.nodes() == nodesWithoutLoss) {
             return;

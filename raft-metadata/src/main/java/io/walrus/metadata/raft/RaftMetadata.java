@@ -68,7 +68,8 @@ public final class RaftMetadata implements MetadataService {
      * Completes when this node is a voting member, registered with its current addresses and boot,
      * and has seen a leader. Joining is retried until then; it fails only when the member stops
      * before, with {@link NodeRemovedException} when the node was removed from its cluster and has
-     * nobody to join.
+     * nobody to join, and with {@link OutdatedDirectoryException} when its directory is an old
+     * copy.
      */
     public CompletionStage<Void> ready() {
         return lifecycle.ready.minimalCompletionStage();
@@ -261,7 +262,8 @@ public final class RaftMetadata implements MetadataService {
 
     /**
      * Fails with the cause when this member stops by itself: damaged disk, diverged state, or
-     * {@link NodeRemovedException}, or {@link CopiedDirectoryException}. Never completes otherwise.
+     * {@link NodeRemovedException}, {@link CopiedDirectoryException}, {@link
+     * OutdatedDirectoryException} or {@link ClusterReplacedException}. Never completes otherwise.
      */
     public CompletionStage<Void> failure() {
         return lifecycle.failure.minimalCompletionStage();

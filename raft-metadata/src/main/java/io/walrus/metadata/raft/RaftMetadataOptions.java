@@ -20,6 +20,7 @@ public final class RaftMetadataOptions {
     private String clientHost = "127.0.0.1";
     private int clientPort = 8080;
     private List<String> join = List.of();
+    private String expectedCluster = "";
     private boolean bootstrap;
     private boolean isAddressNew;
     private int replicationFactor = 1;
@@ -47,6 +48,7 @@ public final class RaftMetadataOptions {
         clientHost = other.clientHost;
         clientPort = other.clientPort;
         join = other.join;
+        expectedCluster = other.expectedCluster;
         bootstrap = other.bootstrap;
         isAddressNew = other.isAddressNew;
         replicationFactor = other.replicationFactor;
@@ -159,6 +161,19 @@ public final class RaftMetadataOptions {
      */
     public RaftMetadataOptions join(List<String> value) {
         join = List.copyOf(value);
+        return this;
+    }
+
+    public String expectedCluster() {
+        return expectedCluster;
+    }
+
+    /**
+     * The id of the only cluster that this member may join, for a node that already holds entries
+     * of it. The default is empty, which allows any cluster.
+     */
+    public RaftMetadataOptions expectedCluster(String value) {
+        expectedCluster = Objects.requireNonNull(value);
         return this;
     }
 

@@ -154,7 +154,7 @@ final class MovedMembersTest {
         try {
             String said = new String(copy.getInputStream().readAllBytes());
             assertThat(copy.waitFor(1, TimeUnit.MINUTES)).isTrue();
-            assertThat(said).contains("node 3 is alive at " + address);
+            assertThat(said).contains("copy of its own", " at " + address);
         } finally {
             copy.destroyForcibly();
         }

@@ -40,9 +40,13 @@ final class SingleMemberTest {
     @Test
     void foundsAClusterOnceAndKeepsItsStateAcrossThreeRestarts() {
         String clusterId = "";
+        long previousBoot = 0;
         for (int boot = 1; boot <= 3; boot++) {
             RaftMetadata node = start();
-            assertThat(node.view().node(1).orElseThrow().boot()).isEqualTo(boot);
+            assertThat(node.view().node(1).orElseThrow().boot())
+                    .isEqualTo(node.holder().boot())
+                    .isGreaterThan(previousBoot);
+            previousBoot = node.holder().boot();
             assertThat(node.status().role()).isEqualTo("Leader");
             assertThat(node.status().leader()).isEqualTo(1);
             assertThat(clusterId.isEmpty() || node.view().clusterId().equals(clusterId)).isTrue();

@@ -149,8 +149,8 @@ final class SmallFilesTest {
         try (MemberDirectory store = MemberDirectory.open(directory)) {
             assertThat(store.isEmpty()).isTrue();
             assertThat(store.identity()).isEmpty();
-            store.save(identity.booted());
-            assertThat(store.identity()).contains(identity.booted());
+            store.save(identity.inBoot(identity.boots() + 1));
+            assertThat(store.identity()).contains(identity.inBoot(identity.boots() + 1));
             assertThat(store.isEmpty()).isFalse();
         }
         Files.writeString(directory.resolve("identity.json"), "{\"v\":1,");

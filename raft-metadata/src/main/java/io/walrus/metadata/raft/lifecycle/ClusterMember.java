@@ -15,6 +15,7 @@ import io.walrus.metadata.raft.membership.MemberAdmission;
 import io.walrus.metadata.raft.membership.MemberRemoval;
 import io.walrus.metadata.raft.membership.MemberRequests;
 import io.walrus.metadata.raft.membership.RemovalCheck;
+import io.walrus.metadata.raft.replication.BootWitness;
 import io.walrus.metadata.raft.replication.FeatureGate;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.LeaderContacts;
@@ -80,6 +81,7 @@ public final class ClusterMember {
             MemberThreads threads,
             MemberPort port,
             KnownMembers members,
+            BootWitness witness,
             PublishedView published,
             Runnable onRoleChange,
             Consumer<Throwable> onFailure) {
@@ -165,6 +167,7 @@ public final class ClusterMember {
                         leader,
                         features,
                         members,
+                        witness,
                         port,
                         published,
                         executor,

@@ -1,12 +1,15 @@
 package io.walrus.metadata.raft.lifecycle;
 
+import io.walrus.metadata.ClusterIds;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.raft.replication.BootWitness;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.transport.Hello;
 import io.walrus.metadata.raft.transport.MemberPolicy;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -16,13 +19,19 @@ import java.util.function.Supplier;
  *
  * @param onMoved hears of a member that says hello from a new address, on any thread
  * @param onForeignMember hears of a member of another cluster, likewise
+ * @param onOutdated gets a hello that finds this member's directory to be an old copy, on any
+ *     thread
+ * @param onReplaced gets the answer of a cluster that has replaced this member's, on any thread
  */
 record MemberAccess(
         Supplier<Hello.Self> identity,
         PublishedView published,
         KnownMembers members,
+        BootWitness witness,
         Consumer<KnownMembers.Known> onMoved,
-        Consumer<Hello> onForeignMember)
+        Consumer<Hello> onForeignMember,
+        BiConsumer<Hello, Hello.Outdated> onOutdated,
+        Consumer<Hello> onReplaced)
         implements MemberPolicy {
 
     @Override
@@ -48,6 +57,12 @@ record MemberAccess(
         if (isSearching) {
             return Access.GUEST;
         }
+        if (self.origin().isEmpty()) {
+            return Access.NOT_YET;
+        }
+        if (isOtherStore(hello) && witness.isOutdated(hello)) {
+            return Access.OUTDATED;
+        }
         Optional<NodeMetadata> node = published.view().node(hello.nodeId());
         boolean isReplaced = node.isPresent() && !node.get().storeId().equals(hello.storeId());
         boolean isThere =
@@ -63,8 +78,13 @@ record MemberAccess(
 
     @Override
     public void heard(Hello hello) {
-        String own = self().clusterId();
-        if (own.isEmpty() || !hello.clusterId().equals(own)) {
+        Hello.Self self = self();
+        if (self.origin().isEmpty() || !hello.clusterId().equals(self.clusterId())) {
+            return;
+        }
+        hello.findingAbout(self.storeId(), self.boot())
+                .ifPresent(finding -> onOutdated.accept(hello, finding));
+        if (isOtherStore(hello) && witness.heard(hello)) {
             return;
         }
         KnownMembers.Known said = KnownMembers.Known.of(hello);
@@ -73,8 +93,25 @@ record MemberAccess(
         }
     }
 
+    /** A copy knows its own boot, which the original lacks. It must not judge the original. */
+    private boolean isOtherStore(Hello hello) {
+        return !hello.storeId().equals(self().storeId());
+    }
+
     @Override
     public void foreignMemberCalled(Hello foreignMember) {
         onForeignMember.accept(foreignMember);
+    }
+
+    @Override
+    public void foreignMemberAnswered(Hello foreignMember) {
+        if (ClusterIds.replaces(foreignMember.clusterId(), self().clusterId())) {
+            onReplaced.accept(foreignMember);
+        }
+    }
+
+    @Override
+    public void replicated(String raftName, long term, long storedIndex, long committedIndex) {
+        witness.replicated(raftName, term, storedIndex, committedIndex);
     }
 }

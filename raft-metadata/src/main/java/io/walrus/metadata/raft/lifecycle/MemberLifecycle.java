@@ -3,9 +3,7 @@ package io.walrus.metadata.raft.lifecycle;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.metadata.raft.CopiedDirectoryException;
 import io.walrus.metadata.raft.MetadataStartException;
-import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.metadata.raft.membership.ClusterDiscovery;
@@ -13,6 +11,7 @@ import io.walrus.metadata.raft.membership.DiscoveryResponder;
 import io.walrus.metadata.raft.membership.ForeignClusterGuard;
 import io.walrus.metadata.raft.membership.JoinLoop;
 import io.walrus.metadata.raft.membership.MovedMembers;
+import io.walrus.metadata.raft.replication.BootWitness;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.MemberThreads;
 import io.walrus.metadata.raft.replication.PublishedView;
@@ -75,6 +74,8 @@ public final class MemberLifecycle {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final ForeignClusterGuard foreignMembers;
     private final KnownMembers members;
+    private final BootWitness witness;
+    private final OwnStore store;
     private volatile StoreIdentity identity;
     private volatile ClusterMember member;
     private volatile MovedMembers moved;
@@ -93,6 +94,8 @@ public final class MemberLifecycle {
         this.published = new PublishedView(executor, threads.callbacks());
         this.foreignMembers = new ForeignClusterGuard(options.nanoClock());
         this.members = new KnownMembers(threads.work(), published);
+        this.witness = new BootWitness(members, published);
+        this.store = new OwnStore(directory);
         this.port =
                 new MemberPort(
                         vertx,
@@ -100,8 +103,11 @@ public final class MemberLifecycle {
                                 this::self,
                                 published,
                                 members,
+                                witness,
                                 this::moved,
-                                foreignMember -> executor.execute(() -> judge(foreignMember))),
+                                caller -> whenStarted(() -> judge(caller)),
+                                (hello, finding) -> whenStarted(() -> outdated(hello, finding)),
+                                successor -> whenStarted(() -> replaced(successor))),
                         options.sharedSecret(),
                         executor.timer(),
                         threads.work(),
@@ -115,6 +121,7 @@ public final class MemberLifecycle {
         MemberDirectory directory = MemberDirectory.open(options.dataDir());
         Optional<StoreIdentity> known;
         try {
+            OwnStore.resumeRejoin(directory, options);
             known = StartChecks.checkedIdentity(directory, options);
         } catch (RuntimeException e) {
             directory.close();
@@ -164,7 +171,9 @@ public final class MemberLifecycle {
                 known.raftAddress(),
                 address,
                 known.boots(),
-                options.featureLevel());
+                options.featureLevel(),
+                store.origin(),
+                witness.findings());
     }
 
     private void moved(KnownMembers.Known claim) {
@@ -229,8 +238,8 @@ public final class MemberLifecycle {
         new DiscoveryResponder(published, () -> identity.stage() == StoreIdentity.Stage.FOUNDING)
                 .serve(port);
         if (known.isPresent()) {
-            listened.complete(null);
             startMember(known.get());
+            listenIfAlone();
         } else if (options.join().isEmpty()) {
             executor.later(options.isAddressNew() ? 0 : LISTEN_MILLIS, () -> listen(LISTEN_MILLIS));
             String clusterId = UUID.randomUUID().toString();
@@ -246,6 +255,16 @@ public final class MemberLifecycle {
                             () -> closing,
                             this::startJoining)
                     .begin();
+        }
+    }
+
+    /** A copy from before the others joined needs no votes. It asks those it is told to join. */
+    private void listenIfAlone() {
+        if (options.join().isEmpty() || member.raftNode.configured().size() != 1) {
+            listened.complete(null);
+        } else {
+            options.join().forEach(port::isUsable);
+            executor.later(LISTEN_MILLIS, () -> listen(LISTEN_MILLIS));
         }
     }
 
@@ -273,8 +292,7 @@ public final class MemberLifecycle {
             if (closing) {
                 return;
             }
-            StoreIdentity booted = before.booted();
-            directory.save(booted);
+            StoreIdentity booted = store.boot(before);
             identity = booted;
             port.selfChanged();
             members.open(directory.members());
@@ -295,6 +313,7 @@ public final class MemberLifecycle {
                             threads,
                             port,
                             members,
+                            witness,
                             published,
                             () -> executor.execute(this::roleChanged),
                             this::fail);
@@ -310,26 +329,18 @@ public final class MemberLifecycle {
                             () -> starting || started.raftNode.leaderName().isPresent());
             try {
                 started.start();
+                started.raftNode.readRegistrations(witness::logged);
+                store.loaded(started.raftNode.lastLogIndex());
             } catch (MetadataStartException e) {
-                throw failure.isCompletedExceptionally() ? causeOf(e) : e;
+                throw failure.isCompletedExceptionally() ? MemberFailures.withCause(e, failure) : e;
             } finally {
                 starting = false;
             }
             if (failure.isCompletedExceptionally()) {
-                throw causeOf(new MetadataStartException("this member failed while it started"));
+                throw MemberFailures.withCause(
+                        new MetadataStartException("this member failed while it started"), failure);
             }
             keepIn(started, booted);
-        }
-    }
-
-    /** What the storage said is more than what the library made of it. */
-    private MetadataStartException causeOf(MetadataStartException start) {
-        try {
-            failure.join();
-            return start;
-        } catch (CompletionException e) {
-            return new MetadataStartException(
-                    start.getMessage() + ": " + e.getCause().getMessage(), e.getCause());
         }
     }
 
@@ -410,6 +421,7 @@ public final class MemberLifecycle {
             directory.save(asMember);
             identity = asMember;
         }
+        store.registered();
         ready.complete(null);
     }
 
@@ -419,11 +431,32 @@ public final class MemberLifecycle {
     }
 
     /** What starts cannot be stopped yet, and is not ready yet either. */
-    private void judge(Hello foreignMember) {
-        if (starting) {
-            executor.later(LOOK_AGAIN_MILLIS, () -> judge(foreignMember));
-            return;
+    private void whenStarted(Runnable task) {
+        executor.execute(
+                () -> {
+                    if (starting) {
+                        executor.later(LOOK_AGAIN_MILLIS, () -> whenStarted(task));
+                    } else {
+                        task.run();
+                    }
+                });
+    }
+
+    private void outdated(Hello hello, Hello.Outdated finding) {
+        if (!closing && !failure.isDone()) {
+            try {
+                fail(store.giveUp(self(), hello, finding, member.removalCheck.others()));
+            } catch (MetadataStartException e) {
+                fail(e);
+            }
         }
+    }
+
+    private void replaced(Hello successor) {
+        foreignMembers.replaced(successor, self(), ready.isDone()).ifPresent(this::fail);
+    }
+
+    private void judge(Hello foreignMember) {
         foreignMembers
                 .heard(foreignMember, verdict(), self(), address)
                 .ifPresent(this::endAsSecond);
@@ -443,6 +476,7 @@ public final class MemberLifecycle {
 
     private void startJoining(String clusterId, String raftName) {
         try {
+            StartChecks.checkCluster(clusterId, options);
             startMember(newIdentity(clusterId, raftName, StoreIdentity.Stage.JOINING));
         } catch (RuntimeException e) {
             // What failed may have been told while it started, when nothing could be stopped yet.
@@ -463,26 +497,12 @@ public final class MemberLifecycle {
     }
 
     private void end(Throwable cause) {
-        tellEnd(cause);
+        MemberFailures.log(options.nodeId(), cause);
         ClusterMember running = member;
         if (running != null) {
             executor.execute(running.lease::stop);
         }
         close();
-    }
-
-    private void tellEnd(Throwable cause) {
-        if (cause instanceof NodeRemovedException
-                || cause instanceof SecondClusterException
-                || cause instanceof CopiedDirectoryException
-                || cause instanceof MetadataStartException) {
-            LOG.log(System.Logger.Level.WARNING, cause.getMessage());
-            return;
-        }
-        LOG.log(
-                System.Logger.Level.ERROR,
-                "the metadata member of node " + options.nodeId() + " stops itself",
-                cause);
     }
 
     private void closeNow() {

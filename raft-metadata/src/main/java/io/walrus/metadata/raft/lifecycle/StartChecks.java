@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.lifecycle;
 
+import io.walrus.metadata.ClusterIds;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.storage.MemberDirectory;
@@ -89,6 +90,7 @@ final class StartChecks {
                             + options.nodeId()
                             + "; use that id or another directory");
         }
+        checkCluster(identity.clusterId(), options);
         boolean isMember = identity.stage() == StoreIdentity.Stage.MEMBER;
         if (isMember && !directory.hasMemberFiles()) {
             throw new MetadataStartException(
@@ -99,5 +101,22 @@ final class StartChecks {
                             + " store");
         }
         return known;
+    }
+
+    /** Refuses to enter a cluster other than the one whose data this node holds. */
+    static void checkCluster(String clusterId, RaftMetadataOptions options) {
+        String expected = options.expectedCluster();
+        if (expected.isEmpty() || expected.equals(clusterId)) {
+            return;
+        }
+        throw new MetadataStartException(
+                "node %d holds data of cluster %s, but would join cluster %s%s"
+                        .formatted(
+                                options.nodeId(),
+                                expected,
+                                clusterId,
+                                ClusterIds.replaces(clusterId, expected)
+                                        ? ", which replaced it with 'walrus node recover'. Start the node with an empty data directory"
+                                        : ". Give --join the address of a member of its own cluster, or use an empty data directory"));
     }
 }

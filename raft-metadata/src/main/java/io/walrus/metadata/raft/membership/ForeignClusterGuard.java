@@ -1,6 +1,8 @@
 package io.walrus.metadata.raft.membership;
 
+import io.walrus.metadata.ClusterIds;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.metadata.raft.storage.StoreIdentity;
 import io.walrus.metadata.raft.transport.Hello;
@@ -61,6 +63,19 @@ public final class ForeignClusterGuard {
      */
     public Optional<SecondClusterException> heard(
             Hello foreignMember, Verdict verdict, Hello.Self self, String address) {
+        if (ClusterIds.replaces(self.clusterId(), foreignMember.clusterId())) {
+            if (isTimeToTell()) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "Refused node {0} at {1}, a member of the cluster that this one was"
+                                + " recovered from. Stop that node, and start it with an empty data"
+                                + " directory and --join {2}",
+                        foreignMember.nodeId(),
+                        foreignMember.address(),
+                        address);
+            }
+            return Optional.empty();
+        }
         if (verdict == Verdict.END) {
             return Optional.of(
                     new SecondClusterException(
@@ -70,13 +85,50 @@ public final class ForeignClusterGuard {
                             foreignMember.nodeId(),
                             foreignMember.address()));
         }
-        long now = clock.getAsLong();
-        if (verdict == Verdict.GO_ON && (!isTold || now - toldNanos > TOLD_EVERY_NANOS)) {
-            isTold = true;
-            toldNanos = now;
+        if (verdict == Verdict.GO_ON && isTimeToTell()) {
             tell(foreignMember, self, address);
         }
         return Optional.empty();
+    }
+
+    /**
+     * Handles the answer of a cluster that was recovered from this node's cluster, and returns why
+     * this member must stop. One that already serves has a majority, so the recovery was probably a
+     * mistake: it continues and logs a warning.
+     */
+    public Optional<ClusterReplacedException> replaced(
+            Hello successor, Hello.Self self, boolean isReady) {
+        String found =
+                "node %d belongs to cluster %s, which was replaced with 'walrus node recover': node %d at %s is in cluster %s"
+                        .formatted(
+                                self.nodeId(),
+                                self.clusterId(),
+                                successor.nodeId(),
+                                successor.address(),
+                                successor.clusterId());
+        if (!isReady) {
+            return Optional.of(
+                    new ClusterReplacedException(
+                            "%s. Start this node with an empty data directory and --join %s"
+                                    .formatted(found, successor.address())));
+        }
+        if (isTimeToTell()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0}. Both clusters are running; stop one of them",
+                    found);
+        }
+        return Optional.empty();
+    }
+
+    private boolean isTimeToTell() {
+        long now = clock.getAsLong();
+        if (isTold && now - toldNanos <= TOLD_EVERY_NANOS) {
+            return false;
+        }
+        isTold = true;
+        toldNanos = now;
+        return true;
     }
 
     private static void tell(Hello foreignMember, Hello.Self self, String address) {

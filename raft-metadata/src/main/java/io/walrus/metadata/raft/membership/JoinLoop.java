@@ -23,6 +23,9 @@ public final class JoinLoop {
     private static final long HERE_MILLIS = 5;
     private static final long THERE_MILLIS = 50;
     private static final int TOLD_EVERY = 100;
+    private static final String WAY_OUT =
+            ". A majority of the nodes must be running: start the others. If a majority is lost"
+                    + " permanently, stop all nodes and run 'walrus node recover' on a surviving one";
 
     private final RaftNode raftNode;
     private final MemberRequests requests;
@@ -64,7 +67,7 @@ public final class JoinLoop {
         boolean isLed = raftNode.leaderName().isPresent();
         Optional<String> address = isLed ? Optional.empty() : nextSeed();
         if (address.isEmpty() && !isLed && !raftNode.isLeader()) {
-            tellNowAndThen("no leader is known here; " + removalCheck.lastAnswer());
+            tellNowAndThen("no leader is known here; " + removalCheck.lastAnswer() + WAY_OUT);
             again(THERE_MILLIS);
             return;
         }
@@ -74,7 +77,8 @@ public final class JoinLoop {
     private void answered(PortMessages.JoinReply reply, Throwable failure) {
         String detail =
                 failure == null ? reply.stage() + ": " + reply.detail() : failure.getMessage();
-        tellNowAndThen(detail);
+        boolean isLeaderless = failure != null && raftNode.leaderName().isEmpty();
+        tellNowAndThen(isLeaderless ? detail + WAY_OUT : detail);
         if (failure == null && reply.stage().equals(PortMessages.JoinReply.COPY)) {
             onCopy.accept(new CopiedDirectoryException(reply.detail()));
             return;

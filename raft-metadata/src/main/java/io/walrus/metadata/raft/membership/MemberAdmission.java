@@ -9,6 +9,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.raft.lease.LeaseGranter;
+import io.walrus.metadata.raft.replication.BootWitness;
 import io.walrus.metadata.raft.replication.FeatureGate;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.PublishedView;
@@ -48,6 +49,7 @@ public final class MemberAdmission {
     private final LeaseGranter leader;
     private final FeatureGate features;
     private final KnownMembers members;
+    private final BootWitness witness;
     private final MemberPort port;
     private final PublishedView published;
     private final SingleThreadExecutor executor;
@@ -63,6 +65,7 @@ public final class MemberAdmission {
             LeaseGranter leader,
             FeatureGate features,
             KnownMembers members,
+            BootWitness witness,
             MemberPort port,
             PublishedView published,
             SingleThreadExecutor executor,
@@ -72,6 +75,7 @@ public final class MemberAdmission {
         this.leader = leader;
         this.features = features;
         this.members = members;
+        this.witness = witness;
         this.port = port;
         this.published = published;
         this.executor = executor;
@@ -101,6 +105,12 @@ public final class MemberAdmission {
         boolean replaces = before.isPresent() && !before.get().storeId().equals(node.storeId());
         if (replaces) {
             return replace(before.get(), node);
+        }
+        boolean isRestart = before.isPresent() && before.get().boot() != node.boot();
+        if (isRestart && !node.raftName().equals(raftNode.name()) && !witness.vouchesFor(node)) {
+            // A request may have been forwarded. Only the node's own hello has its boot history.
+            port.isUsable(node.raftAddress());
+            return waiting("the leader has not confirmed that its directory is the current one");
         }
         Optional<PortMessages.JoinReply> isElsewhere = leader.elsewhere(node);
         if (isElsewhere.isPresent()) {

@@ -98,7 +98,7 @@ public final class RemovalCheck {
      * Where other members are, as far as anything on this node's disk, in its settings or from
      * other members tells.
      */
-    List<String> others() {
+    public List<String> others() {
         Set<String> addresses = new LinkedHashSet<>(options.join());
         members().forEach(name -> addresses.add(knownMembers.addressOf(name)));
         addresses.addAll(toldOf);

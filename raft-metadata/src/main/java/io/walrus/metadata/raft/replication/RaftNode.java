@@ -11,6 +11,8 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
@@ -21,6 +23,7 @@ import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroupFactory;
 import com.alipay.sofa.jraft.util.concurrent.FixedThreadsExecutorGroup;
+import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
@@ -108,6 +111,17 @@ public final class RaftNode {
                     "the replicated log of " + identity.raftAddress() + " could not be started");
         }
         electionTimer = ElectionTimer.of(node);
+    }
+
+    /** Passes on the registrations in this member's log, applied or not; blocking. */
+    public void readRegistrations(Consumer<NodeMetadata> registered) {
+        long last = log.getLastLogIndex();
+        for (long index = log.getFirstLogIndex(); index <= last; index++) {
+            LogEntry entry = log.getEntry(index);
+            if (entry != null && entry.getType() == EntryType.ENTRY_TYPE_DATA) {
+                codec.registrationIn(FileLogStorage.dataOf(entry)).ifPresent(registered);
+            }
+        }
     }
 
     /** Ends everything that was started, and waits for it; blocking. */

@@ -44,7 +44,7 @@ public final class DurableFile {
     }
 
     /** Makes creations, renames and deletions in that directory durable. */
-    static void forceDirectory(Path directory) throws IOException {
+    public static void forceDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

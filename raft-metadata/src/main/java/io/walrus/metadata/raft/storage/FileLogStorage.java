@@ -143,6 +143,14 @@ public final class FileLogStorage implements LogStorage {
         return known == null ? readEntry(index) : known;
     }
 
+    /** Returns the encoded proposal of a data entry. */
+    public static byte[] dataOf(LogEntry entry) {
+        ByteBuffer data = entry.getData().duplicate();
+        byte[] bytes = new byte[data.remaining()];
+        data.get(bytes);
+        return bytes;
+    }
+
     private LogEntry readEntry(long index) {
         synchronized (lock) {
             if (index < firstIndex || index >= nextIndex()) {

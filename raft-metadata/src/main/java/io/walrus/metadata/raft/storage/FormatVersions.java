@@ -80,7 +80,7 @@ public final class FormatVersions {
 
     private static List<Format> formatsOf(Path file) {
         return switch (file.getFileName().toString()) {
-            case "identity.json" -> List.of(IDENTITY);
+            case StoreFiles.IDENTITY, StoreFiles.BOOTS, StoreFiles.REJOIN -> List.of(IDENTITY);
             case "vote" -> List.of(VOTE);
             case StateFile.NAME -> List.of(STATE, STATE_CONTENT);
             default -> List.of();

@@ -1,7 +1,5 @@
 package io.walrus.metadata.raft.storage;
 
-import io.walrus.metadata.codec.MetadataCodec;
-import io.walrus.metadata.codec.MetadataFormatException;
 import io.walrus.metadata.raft.MetadataStartException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -24,20 +23,45 @@ import java.util.stream.Stream;
  * <p>Called by one thread at a time. Blocking.
  */
 public final class MemberDirectory implements AutoCloseable {
+    static final String LOG = "log";
+    static final String VOTE = "vote";
+    static final String SNAPSHOTS = "snapshots";
+
+    private static final Set<String> WITHOUT_A_STORE =
+            Set.of(
+                    "lock",
+                    "lost+found",
+                    StoreFiles.IDENTITY + ".new",
+                    StoreFiles.REJOIN,
+                    DirectoryReplacement.SET_ASIDE,
+                    DirectoryReplacement.SCRATCH);
+
     private final Path directory;
     private final FileChannel lockChannel;
-    private final MetadataCodec codec = new MetadataCodec();
+    private final StoreFiles files;
 
     private MemberDirectory(Path directory, FileChannel lockChannel) {
         this.directory = directory;
         this.lockChannel = lockChannel;
+        this.files = new StoreFiles(directory);
     }
 
     /**
      * Creates the directory if it is missing, and takes its lock; the one handle stays open for the
-     * whole life.
+     * whole life. Completes a replacement that was committed earlier.
      */
     public static MemberDirectory open(Path directory) {
+        MemberDirectory locked = lock(directory);
+        try {
+            locked.completeReplacement();
+            return locked;
+        } catch (RuntimeException e) {
+            locked.close();
+            throw e;
+        }
+    }
+
+    private static MemberDirectory lock(Path directory) {
         FileChannel channel = null;
         try {
             Files.createDirectories(directory);
@@ -67,43 +91,69 @@ public final class MemberDirectory implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns the identifying files of a directory that is not open, after completing a replacement
+     * that was committed earlier. Otherwise it changes nothing.
+     */
+    public static StoreFiles filesOf(Path directory) {
+        if (new DirectoryReplacement(directory).isPending()) {
+            open(directory).close();
+        }
+        return new StoreFiles(directory);
+    }
+
+    public StoreFiles files() {
+        return files;
+    }
+
     /** The identity on disk, if this store has one. */
     public Optional<StoreIdentity> identity() {
-        Path file = identityFile();
-        try {
-            if (!Files.exists(file)) {
-                return Optional.empty();
-            }
-            return Optional.of(
-                    codec.decode("identity", StoreIdentity.class, Files.readAllBytes(file)));
-        } catch (IOException | MetadataFormatException e) {
-            throw new MetadataStartException(
-                    "cannot read "
-                            + file
-                            + ": "
-                            + e.getMessage()
-                            + "; put it back from a copy, or empty the directory and join as a new store",
-                    e);
-        }
+        return files.identity();
     }
 
     /** Durable when it returns. */
     public void save(StoreIdentity identity) {
+        files.save(identity);
+    }
+
+    /** Writes the files of a metadata directory. */
+    public interface Content {
+        void writeTo(Path emptyDirectory) throws IOException;
+    }
+
+    /**
+     * Has the content replaced when the directory is opened next; durable when it returns.
+     *
+     * @return where the present content will be kept
+     */
+    public Path replaceLater(Content content) {
         try {
-            DurableFile.replace(identityFile(), codec.encode("identity", identity));
-        } catch (IOException e) {
-            throw new MetadataStartException("cannot write " + identityFile() + ": " + e, e);
+            return new DirectoryReplacement(directory).commit(content);
+        } catch (IOException | UncheckedIOException e) {
+            throw cannotReplace(e);
         }
     }
 
-    /** Whether nothing but the member's own lock is in the directory. */
+    /** Carries out what {@link #replaceLater} has prepared. No member may run on the directory. */
+    public void completeReplacement() {
+        try {
+            new DirectoryReplacement(directory).complete();
+        } catch (IOException | UncheckedIOException e) {
+            throw cannotReplace(e);
+        }
+    }
+
+    private MetadataStartException cannotReplace(Exception e) {
+        return new MetadataStartException(
+                "cannot replace the metadata in %s: %s; check the disk and its free space, and try again"
+                        .formatted(directory, e),
+                e);
+    }
+
+    /** Whether the directory holds nothing of a store. */
     public boolean isEmpty() {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.allMatch(
-                    file ->
-                            file.getFileName().toString().equals("lock")
-                                    || file.equals(
-                                            identityFile().resolveSibling("identity.json.new")));
+        try (Stream<Path> paths = Files.list(directory)) {
+            return paths.allMatch(path -> WITHOUT_A_STORE.contains(path.getFileName().toString()));
         } catch (IOException e) {
             throw new MetadataStartException("cannot list " + directory + ": " + e, e);
         }
@@ -119,14 +169,14 @@ public final class MemberDirectory implements AutoCloseable {
     }
 
     /**
-     * Removes everything but the lock. Only for a store that nobody was promised anything by: on
-     * the way there it is marked as one, so that a crash leaves nothing that a later start stumbles
-     * over.
+     * Removes everything but the lock and what was set aside. Only for a store that nobody was
+     * promised anything by: on the way there it is marked as one, so that a crash leaves nothing
+     * that a later start stumbles over.
      */
     public void clear() {
         identity().ifPresent(known -> save(known.at(StoreIdentity.Stage.FOUNDING)));
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path file : paths.sorted(Comparator.reverseOrder()).toList()) {
                 if (!isKeptToTheEnd(file)) {
                     Files.delete(file);
                 }
@@ -141,19 +191,20 @@ public final class MemberDirectory implements AutoCloseable {
     private boolean isKeptToTheEnd(Path file) {
         return file.equals(directory)
                 || file.equals(directory.resolve("lock"))
+                || file.startsWith(directory.resolve(DirectoryReplacement.SET_ASIDE))
                 || file.equals(identityFile());
     }
 
     public Path log() {
-        return directory.resolve("log");
+        return directory.resolve(LOG);
     }
 
     public Path vote() {
-        return directory.resolve("vote");
+        return directory.resolve(VOTE);
     }
 
     public Path snapshots() {
-        return directory.resolve("snapshots");
+        return directory.resolve(SNAPSHOTS);
     }
 
     /** What was heard of the other members: a hint, which may be missing. */
@@ -171,7 +222,7 @@ public final class MemberDirectory implements AutoCloseable {
     }
 
     private Path identityFile() {
-        return directory.resolve("identity.json");
+        return directory.resolve(StoreFiles.IDENTITY);
     }
 
     private static MetadataStartException heldBySomebody(Path directory, FileChannel channel)

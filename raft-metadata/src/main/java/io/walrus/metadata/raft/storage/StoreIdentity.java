@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param raftAddress what the Raft group calls it, for ever: the address that it joined with,
  *     unless another member had that name already
  * @param stage how far this store has come
- * @param boots how often it was started
+ * @param boots its latest boot, see {@link io.walrus.metadata.BootHistory}
  */
 public record StoreIdentity(
         String clusterId, String storeId, int nodeId, String raftAddress, Stage stage, long boots) {
@@ -40,7 +40,7 @@ public record StoreIdentity(
         return new StoreIdentity(clusterId, storeId, nodeId, raftAddress, newStage, boots);
     }
 
-    public StoreIdentity booted() {
-        return new StoreIdentity(clusterId, storeId, nodeId, raftAddress, stage, boots + 1);
+    public StoreIdentity inBoot(long boot) {
+        return new StoreIdentity(clusterId, storeId, nodeId, raftAddress, stage, boot);
     }
 }

@@ -1,13 +1,17 @@
 package io.walrus.metadata.raft.transport;
 
+import io.walrus.metadata.BootHistory;
 import io.walrus.metadata.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -22,7 +26,8 @@ import javax.crypto.spec.SecretKeySpec;
  * @param raftAddress where the speaker can be called; empty while it does not know
  * @param challenge the speaker's random challenge, which the other side has to answer; behind it,
  *     {@code ;key=value} for whatever the first release does not know, as that takes it for a part
- *     of the challenge: {@code level}, {@code boot} and {@code at}
+ *     of the challenge: {@code level}, {@code boot}, {@code at}, {@code origin} and {@code
+ *     outdated}
  * @param proof the speaker's answer to the other side's challenge
  */
 public record Hello(
@@ -69,7 +74,7 @@ public record Hello(
         return (int) number("level", FeatureLevel.FIRST);
     }
 
-    /** How often the speaker's store was started; 0 if it does not say. */
+    /** The speaker's boot; 0 if it does not say. */
     public long boot() {
         return number("boot", 0);
     }
@@ -77,6 +82,19 @@ public record Hello(
     /** Where the speaker can be called. */
     public String address() {
         return more("at").orElse(raftAddress);
+    }
+
+    /** What the speaker's directory held when it started; empty if it does not say. */
+    public Optional<Origin> origin() {
+        return more("origin").map(Origin::parse);
+    }
+
+    /** The speaker's finding that this run of a store is an old copy, if it has made one. */
+    public Optional<Outdated> findingAbout(String store, long boot) {
+        return all("outdated")
+                .map(Outdated::parse)
+                .filter(found -> found.storeId().equals(store) && found.boot() == boot)
+                .findFirst();
     }
 
     private long number(String key, long otherwise) {
@@ -88,11 +106,14 @@ public record Hello(
     }
 
     private Optional<String> more(String key) {
+        return all(key).findFirst();
+    }
+
+    private Stream<String> all(String key) {
         return Arrays.stream(challenge.split(";"))
                 .skip(1)
                 .filter(said -> said.startsWith(key + "="))
-                .map(said -> said.substring(key.length() + 1))
-                .findFirst();
+                .map(said -> said.substring(key.length() + 1));
     }
 
     /**
@@ -136,10 +157,59 @@ public record Hello(
     }
 
     /**
+     * What a directory held when its member started.
+     *
+     * @param boots its boots, including the present one
+     * @param lastLogIndex the last entry of its Raft log
+     */
+    public record Origin(BootHistory boots, long lastLogIndex) {
+
+        private String text() {
+            return Stream.concat(Stream.of(lastLogIndex, boots.floor()), boots.recent().stream())
+                    .map(String::valueOf)
+                    .collect(Collectors.joining(","));
+        }
+
+        private static Origin parse(String text) {
+            List<Long> numbers = Arrays.stream(text.split(",")).map(Long::valueOf).toList();
+            if (numbers.size() < 2) {
+                throw new IllegalArgumentException("expected a log index and boots, found " + text);
+            }
+            return new Origin(
+                    new BootHistory(numbers.get(1), numbers.subList(2, numbers.size())),
+                    numbers.get(0));
+        }
+    }
+
+    /**
+     * The finding that a boot of a store runs on an old copy of the directory.
+     *
+     * @param logIndex an entry that the store confirmed and the copy lacks; 0 if it lacks a boot
+     * @param address where the store ran after the copy was made
+     */
+    public record Outdated(String storeId, long boot, long logIndex, String address) {
+
+        private String text() {
+            return storeId + "," + boot + "," + logIndex + "," + address;
+        }
+
+        private static Outdated parse(String text) {
+            String[] parts = text.split(",", 4);
+            if (parts.length < 4) {
+                throw new IllegalArgumentException("expected four values, found " + text);
+            }
+            return new Outdated(
+                    parts[0], Long.parseLong(parts[1]), Long.parseLong(parts[2]), parts[3]);
+        }
+    }
+
+    /**
      * Who this member is, as it says in its hellos.
      *
      * @param raftAddress what the Raft group calls it
      * @param address where it can be called
+     * @param origin empty until it has loaded its directory
+     * @param findings the old copies that it has met
      */
     public record Self(
             String clusterId,
@@ -148,7 +218,30 @@ public record Hello(
             String raftAddress,
             String address,
             long boot,
-            int featureLevel) {
+            int featureLevel,
+            Optional<Origin> origin,
+            List<Outdated> findings) {
+
+        /** One that says nothing about directories. */
+        public Self(
+                String clusterId,
+                int nodeId,
+                String storeId,
+                String raftAddress,
+                String address,
+                long boot,
+                int featureLevel) {
+            this(
+                    clusterId,
+                    nodeId,
+                    storeId,
+                    raftAddress,
+                    address,
+                    boot,
+                    featureLevel,
+                    Optional.empty(),
+                    List.of());
+        }
 
         /** One that says no more than the first release did. */
         public Self(String clusterId, int nodeId, String storeId, String raftAddress) {
@@ -156,9 +249,15 @@ public record Hello(
         }
 
         private String more() {
-            return featureLevel == FeatureLevel.FIRST
-                    ? ""
-                    : ";level=" + featureLevel + ";boot=" + boot + ";at=" + address;
+            if (featureLevel == FeatureLevel.FIRST) {
+                return "";
+            }
+            StringBuilder more =
+                    new StringBuilder(
+                            ";level=" + featureLevel + ";boot=" + boot + ";at=" + address);
+            origin.ifPresent(known -> more.append(";origin=").append(known.text()));
+            findings.forEach(found -> more.append(";outdated=").append(found.text()));
+            return more.toString();
         }
     }
 }

@@ -18,6 +18,16 @@ public interface MemberPolicy {
     /** A member of another cluster has called, proved itself, and was refused. */
     void foreignMemberCalled(Hello foreignMember);
 
+    /** A member of another cluster has answered a call, and proved itself. */
+    default void foreignMemberAnswered(Hello foreignMember) {}
+
+    /**
+     * A member has accepted an append from this one as its leader.
+     *
+     * @param storedIndex the last entry of the append, or 0 if it had none
+     */
+    default void replicated(String raftName, long term, long storedIndex, long committedIndex) {}
+
     /** What a proved hello is good for. */
     enum Access {
         /** Everything. */
@@ -27,6 +37,10 @@ public interface MemberPolicy {
          * it is known at its new address.
          */
         GUEST,
+        /** Only the answer to its hello, which reports that its directory is an old copy. */
+        OUTDATED,
+        /** Nothing yet: this member cannot judge a hello before it has loaded its directory. */
+        NOT_YET,
         /** Nothing: its release does not understand what the cluster uses. */
         TOO_OLD,
         /** Nothing: another cluster. */

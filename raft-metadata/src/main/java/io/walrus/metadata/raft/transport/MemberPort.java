@@ -145,6 +145,10 @@ public final class MemberPort {
         }
     }
 
+    MemberPolicy policy() {
+        return policy;
+    }
+
     /** Breaks the connection to that member; the next call opens it again. */
     void resetMember(String raftName, String why) {
         PeerConnection link = links.get(policy.addressOf(raftName));

@@ -289,15 +289,19 @@ public final class PeerConnection {
                 policy.self().clusterId().isEmpty()
                         ? MemberPolicy.Access.MEMBER
                         : policy.accessOf(hello);
+        if (access == MemberPolicy.Access.STRANGER) {
+            policy.foreignMemberAnswered(hello);
+        }
         if (access != MemberPolicy.Access.MEMBER) {
             String who = "store " + hello.storeId() + " of node " + hello.nodeId();
-            boolean isTooOld = access == MemberPolicy.Access.TOO_OLD;
             broken(
                     from,
-                    who
-                            + (isTooOld
-                                    ? " runs a release that is too old: upgrade it"
-                                    : " is no member, or not known to be here"));
+                    switch (access) {
+                        case TOO_OLD -> who + " runs a release that is too old: upgrade it";
+                        case OUTDATED -> who + " runs on an old copy of its directory";
+                        case NOT_YET -> "this member is still starting";
+                        default -> who + " is not a member, or not known to be here";
+                    });
             return;
         }
         List<Pending> notForThis = new ArrayList<>();

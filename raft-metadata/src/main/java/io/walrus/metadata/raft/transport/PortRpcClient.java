@@ -9,6 +9,8 @@ import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.InvokeContext;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import java.util.concurrent.ExecutionException;
@@ -92,7 +94,27 @@ public final class PortRpcClient implements RpcClient {
                 .whenComplete(
                         (answer, failure) ->
                                 callback.executor()
-                                        .execute(() -> complete(callback, answer, failure)));
+                                        .execute(
+                                                () ->
+                                                        complete(
+                                                                endpoint, message, callback, answer,
+                                                                failure)));
+    }
+
+    private void noteAppend(Endpoint endpoint, Message request, Message response) {
+        if (request instanceof AppendEntriesRequest append
+                && response instanceof AppendEntriesResponse answer
+                && answer.getSuccess()) {
+            // Only an append with entries is answered after a sync.
+            int count = append.getEntriesCount();
+            long storedIndex = count == 0 ? 0 : append.getPrevLogIndex() + count;
+            port.policy()
+                    .replicated(
+                            endpoint.toString(),
+                            append.getTerm(),
+                            storedIndex,
+                            append.getCommittedIndex());
+        }
     }
 
     private void connected(String raftName) {
@@ -102,13 +124,20 @@ public final class PortRpcClient implements RpcClient {
         }
     }
 
-    private static void complete(InvokeCallback callback, PortFrame answer, Throwable failure) {
+    private void complete(
+            Endpoint endpoint,
+            Message request,
+            InvokeCallback callback,
+            PortFrame answer,
+            Throwable failure) {
         if (failure instanceof PortException broken && broken.mayHaveHappened()) {
             callback.complete(null, new InvokeTimeoutException(broken.getMessage()));
         } else if (failure != null) {
             callback.complete(null, failure);
         } else {
-            callback.complete(messageOf(answer), null);
+            Message response = messageOf(answer);
+            noteAppend(endpoint, request, response);
+            callback.complete(response, null);
         }
     }
 

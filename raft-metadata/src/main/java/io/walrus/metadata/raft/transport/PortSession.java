@@ -2,6 +2,7 @@ package io.walrus.metadata.raft.transport;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.metadata.ClusterIds;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
 import java.util.function.Consumer;
@@ -94,12 +95,11 @@ final class PortSession {
         MemberPolicy.Access access = policy.accessOf(hello);
         if (access == MemberPolicy.Access.STRANGER) {
             tellOfMember(hello);
-            refuse(
-                    frame.callId(),
-                    "expected cluster "
-                            + policy.self().clusterId()
-                            + ", found "
-                            + hello.clusterId());
+            refuseStranger(frame, hello);
+            return;
+        }
+        if (access == MemberPolicy.Access.NOT_YET) {
+            refuse(frame.callId(), "the member is still starting");
             return;
         }
         if (access == MemberPolicy.Access.TOO_OLD) {
@@ -107,6 +107,27 @@ final class PortSession {
             return;
         }
         caller = hello;
+        answer(frame, hello);
+    }
+
+    /** A former member stops only on a proved answer. Earlier releases just log the refusal. */
+    private void refuseStranger(PortFrame frame, Hello hello) {
+        String own = policy.self().clusterId();
+        if (!ClusterIds.replaces(own, hello.clusterId())) {
+            refuse(frame.callId(), "expected cluster " + own + ", found " + hello.clusterId());
+            return;
+        }
+        if (hello.origin().isPresent()) {
+            answer(frame, hello);
+        }
+        refuse(
+                frame.callId(),
+                ("cluster %s was replaced by %s with 'walrus node recover'; start this node with an"
+                                + " empty data directory and --join")
+                        .formatted(hello.clusterId(), own));
+    }
+
+    private void answer(PortFrame frame, Hello hello) {
         Hello answer =
                 Hello.from(Hello.Side.CALLED, policy.self(), challenge, hello.challenge(), secret);
         send(
@@ -128,6 +149,11 @@ final class PortSession {
         MemberPolicy.Access access = policy.accessOf(caller);
         if (access == MemberPolicy.Access.TOO_OLD) {
             refuse(frame.callId(), TOO_OLD);
+            return;
+        }
+        if (access == MemberPolicy.Access.OUTDATED) {
+            // The caller connects again, and the answer to its hello has the details.
+            refuse(frame.callId(), "the caller's directory is an old copy");
             return;
         }
         if (access == MemberPolicy.Access.GUEST) {

@@ -154,7 +154,8 @@ final class PortTest {
     @Test
     void callerChecksWhoAnswersToo() {
         accesses.put("one", MemberPolicy.Access.GUEST);
-        assertFails(port("two", "c", "secret"), "echo", PortException.Kind.NOT_SENT, "no member");
+        assertFails(
+                port("two", "c", "secret"), "echo", PortException.Kind.NOT_SENT, "not a member");
     }
 
     @Test
