@@ -8,6 +8,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.client.WalrusClient;
+import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
@@ -40,6 +41,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
@@ -63,6 +65,7 @@ final class NodeWiring {
     private final SystemScheduler scheduler;
     private final LongSupplier clockNanos;
     private final WriteGate leasedWrites;
+    private final NodeFolders folders;
     private final Deque<String> deployments = new ArrayDeque<>();
     private final Deque<String> listenerDeployments = new ArrayDeque<>();
     private final Promise<ProtocolVerticle.Services> services = Promise.promise();
@@ -100,6 +103,7 @@ final class NodeWiring {
                         () -> metadata.view(),
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
+        this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
     }
@@ -107,13 +111,15 @@ final class NodeWiring {
     Future<Void> start() {
         return tls.start()
                 .compose(read -> readTokens())
-                .compose(read -> checkFormats())
-                .compose(readable -> openStorage())
-                .compose(opened -> reserveClientPort())
+                .compose(read -> folders.check())
+                .compose(matching -> openStorage())
+                .compose(opened -> folders.adopt())
+                .compose(adopted -> reserveClientPort())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deploy, tls.forServer()))
-                .compose(opened -> startMetadata())
-                .compose(started -> startRouting())
+                .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
+                .compose(started -> folders.stamp(metadata))
+                .compose(stamped -> startRouting())
                 .compose(routing -> openForThisProcess())
                 .compose(opened -> openClientPort());
     }
@@ -160,19 +166,6 @@ final class NodeWiring {
     /** The current rules. */
     AccessRules access() {
         return access;
-    }
-
-    /** Opening the log changes it, so files of a later release are refused before. */
-    private Future<Void> checkFormats() {
-        return vertx.executeBlocking(
-                () -> {
-                    RaftMetadata.checkFormats(metadataDirectory());
-                    return null;
-                });
-    }
-
-    private Path metadataDirectory() {
-        return options.directory().resolve("metadata");
     }
 
     private Future<Void> openStorage() {
@@ -300,7 +293,7 @@ final class NodeWiring {
         var raft =
                 new RaftMetadataOptions()
                         .nodeId(options.nodeId())
-                        .dataDir(metadataDirectory())
+                        .dataDir(folders.metadata())
                         .raftHost(options.raftHost())
                         .raftPort(options.raftPort())
                         .advertiseHost(toOthers.host())
@@ -309,6 +302,7 @@ final class NodeWiring {
                         .clientHost(HostPort.bracketed(toClients.hostOr(options.clientHost())))
                         .clientPort(toClients.portOr(clientPort))
                         .join(options.join())
+                        .expectedCluster(folders.expectedCluster())
                         .bootstrap(options.join().isEmpty())
                         .replicationFactor(options.replicas())
                         .ackQuorum(options.replicas() / 2 + 1)
@@ -326,11 +320,21 @@ final class NodeWiring {
                             if (isStopping) {
                                 return Future.failedFuture(stoppedEarly());
                             }
-                            started.failure().whenComplete((none, cause) -> tellFailure(cause));
                             return Future.fromCompletionStage(
                                     started.ready(), vertx.getOrCreateContext());
                         })
-                .compose(member -> awaitFirstHeartbeat());
+                .compose(member -> awaitFirstHeartbeat())
+                .onSuccess(
+                        live ->
+                                metadata.failure()
+                                        .whenComplete((none, cause) -> tellFailure(cause)));
+    }
+
+    /** A member that was recognised as an old copy joins as a new store when it starts again. */
+    private Future<Void> rejoinIfOutdated(Throwable failed) {
+        return StartFailure.causeOf(failed, OutdatedDirectoryException.class) == null
+                ? Future.failedFuture(failed)
+                : stopMetadata().compose(stopped -> startMetadata());
     }
 
     private IllegalStateException stoppedEarly() {
@@ -359,10 +363,16 @@ final class NodeWiring {
 
     /** Before its first heartbeat is answered, a node has no lease and does not count as live. */
     private Future<Void> awaitFirstHeartbeat() {
-        return Polling.until(vertx, READY_MILLIS_MAX, this::lookForHeartbeat);
+        CompletableFuture<Void> stopped = metadata.failure().toCompletableFuture();
+        return Polling.until(
+                vertx, READY_MILLIS_MAX, answered -> lookForHeartbeat(stopped, answered));
     }
 
-    private void lookForHeartbeat(Promise<Void> answered) {
+    private void lookForHeartbeat(CompletableFuture<Void> stopped, Promise<Void> answered) {
+        if (stopped.isDone()) {
+            stopped.whenComplete((none, cause) -> answered.tryFail(cause));
+            return;
+        }
         if (isStopping) {
             answered.tryFail(stoppedEarly());
             return;

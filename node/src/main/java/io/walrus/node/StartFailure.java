@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.NodeRemovedException;
+import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.text.HostPort;
 import java.net.BindException;
@@ -35,6 +36,10 @@ final class StartFailure {
         if (causeOf(failure, NodeRemovedException.class) instanceof NodeRemovedException removed) {
             return "%s; nothing in %s was changed. Start it with --join HOST:RAFTPORT to come back with what it holds, or with an empty --data-dir and --join HOST:RAFTPORT as a new member"
                     .formatted(removed.getMessage(), options.directory());
+        }
+        if (causeOf(failure, OutdatedDirectoryException.class)
+                instanceof OutdatedDirectoryException outdated) {
+            return outdated.getMessage() + ". Start it again to do so";
         }
         if (causeOf(failure, BindException.class) instanceof BindException taken) {
             return "cannot listen on %s: %s; stop what listens there, or choose another --client-port"
@@ -80,7 +85,7 @@ final class StartFailure {
                 : refused.getReason();
     }
 
-    private static Throwable causeOf(Throwable failure, Class<? extends Throwable> kind) {
+    static Throwable causeOf(Throwable failure, Class<? extends Throwable> kind) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (kind.isInstance(cause)) {
                 return cause;

@@ -67,6 +67,10 @@ public final class FolderCheck {
             return content == Content.ENTRIES ? Verdict.LOG_FOREIGN : Verdict.LOG_MISSING;
         }
         StoreStamp found = logStamp.get();
+        if (member.stamp().equals(logStamp) && found.nodeId() == member.nodeId()) {
+            // After 'walrus node recover' both stamps still name the former cluster.
+            return Verdict.START;
+        }
         if (!found.clusterId().equals(member.clusterId()) || found.nodeId() != member.nodeId()) {
             return Verdict.LOG_FOREIGN;
         }

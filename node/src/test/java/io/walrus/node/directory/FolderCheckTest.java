@@ -31,6 +31,13 @@ class FolderCheckTest {
     }
 
     @Test
+    void recoveredMemberStartsOnStampsOfTheFormerCluster() {
+        Optional<StoreStamp> former = stamp("former cluster", 1, "store", 50);
+        assertThat(withEntries(member(former), former)).isEqualTo(Verdict.START);
+        assertThat(withEntries(STAMPED, former)).isEqualTo(Verdict.LOG_FOREIGN);
+    }
+
+    @Test
     void directoryOfAnEarlierReleaseIsAdoptedUnlessItsLogIsMissing() {
         assertThat(withEntries(UNSTAMPED, NONE)).isEqualTo(Verdict.START);
         assertThat(FolderCheck.ofMember(UNSTAMPED, Content.NOTHING, NONE))
