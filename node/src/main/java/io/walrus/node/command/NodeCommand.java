@@ -2,6 +2,7 @@ package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
 import io.walrus.cli.WalrusCommandLine;
+import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.metadata.raft.CopiedDirectoryException;
 import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.SecondClusterException;
@@ -26,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -35,7 +37,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus node}: runs one node until it is told to stop. */
 @Command(
         name = "node",
-        description = "Run a node until Ctrl-C or SIGTERM; or ask a running one to hand over.",
+        description =
+                "Run a node until Ctrl-C or SIGTERM; ask a running one to hand over; or recover a cluster.",
         sortOptions = false,
         mixinStandardHelpOptions = true,
         modelTransformer = OptionFlags.class)
@@ -133,13 +136,20 @@ class NodeCommand implements Callable<Integer> {
 
     /** Precedence: flag, environment, configuration file, default. */
     private NodeOptions options() throws IOException {
-        var fromFile = new OptionsText("" + config, config == null ? "{}" : readConfig());
+        return optionsWith(null, OptionValues.of(Map.of()));
+    }
+
+    /** The options with the configuration file and the flags of a subcommand, which win. */
+    NodeOptions optionsWith(@Nullable Path otherConfig, OptionValues otherFlags)
+            throws IOException {
+        Path file = otherConfig != null ? otherConfig : config;
+        var fromFile = new OptionsText("" + file, file == null ? "{}" : readConfig(file));
         return fromFile.with(
-                OptionValues.ofEnvironment(environment).replacedBy(flags()),
+                OptionValues.ofEnvironment(environment).replacedBy(flags()).replacedBy(otherFlags),
                 NodeOptions.DEFAULTS::with);
     }
 
-    private String readConfig() throws IOException {
+    private static String readConfig(Path config) throws IOException {
         if (!Files.isReadable(config)) {
             throw new IOException("--config: cannot read " + config);
         }
@@ -249,6 +259,7 @@ class NodeCommand implements Callable<Integer> {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NodeRemovedException
                     || cause instanceof CopiedDirectoryException
+                    || cause instanceof ClusterReplacedException
                     || cause instanceof SecondClusterException) {
                 return NO_MEMBER;
             }

@@ -25,7 +25,8 @@ public final class NodeCommands {
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
         return new Object[] {
-            NodeCommand.withSubcommands(environment, out, err, explanation),
+            NodeCommand.withSubcommands(environment, out, err, explanation)
+                    .addSubcommand(new NodeRecoverCommand(streams, out, err)),
             new DevCommand(environment, streams, err),
             new WalCommand(out, err),
             new TokenCommand(out, err),

@@ -2,9 +2,8 @@
  * Finds the node that answers a request: this one, or another one to which it is forwarded.
  *
  * <p>{@link io.walrus.node.routing.Router} is the entry point; event loops of connections call it,
- * and replies come on any thread. {@link io.walrus.node.routing.Maintenance} does the periodic work, and {@link
- * io.walrus.node.routing.DataPlane} creates both.
- * There is one handler for each kind of request. What another node has forwarded is never forwarded
- * again.
+ * and replies come on any thread. {@link io.walrus.node.routing.Maintenance} does the periodic
+ * work, and {@link io.walrus.node.routing.DataPlane} creates both. There is one handler for each
+ * kind of request. What another node has forwarded is never forwarded again.
  */
 package io.walrus.node.routing;

@@ -47,6 +47,7 @@ public final class FileLogStorage implements LogStorage {
     private long firstIndex = 1;
     private Throwable failure;
     private boolean hasGivenUp;
+    private boolean isReadOnly;
     private LogEntryCodecFactory codec;
 
     /** A write waits for room on the disk; readable without the lock. */
@@ -68,6 +69,23 @@ public final class FileLogStorage implements LogStorage {
         this.fileBytesMax = fileBytesMax;
         this.allocator = allocator;
         this.onFailure = onFailure;
+    }
+
+    /** Returns all entries of a log that is not open, and leaves its files as they are. */
+    static List<LogEntry> read(Path directory, LogEntryCodecFactory codec) throws IOException {
+        FileLogStorage log = new FileLogStorage(directory, 0, failure -> {});
+        log.isReadOnly = true;
+        log.codec = codec;
+        try {
+            log.openFiles();
+            List<LogEntry> entries = new ArrayList<>();
+            for (Place place : log.places) {
+                entries.add(log.decode(place));
+            }
+            return entries;
+        } finally {
+            log.closeQuietly();
+        }
     }
 
     /** Opens and closes the log once: throws what is wrong with it. Blocking. */
@@ -372,7 +390,7 @@ public final class FileLogStorage implements LogStorage {
         for (Path path : found) {
             openFile(path, path.equals(found.get(found.size() - 1)));
         }
-        if (files.isEmpty()) {
+        if (files.isEmpty() && !isReadOnly) {
             long number = found.isEmpty() ? 1 : numberOf(found.get(found.size() - 1));
             files.addLast(LogFile.create(directory, number, nextIndex()));
         }
@@ -387,9 +405,11 @@ public final class FileLogStorage implements LogStorage {
                     0,
                     "the file before it is missing, the last one is " + files.getLast().path);
         }
-        LogFile.Opened opened = LogFile.open(path, number, newest);
+        LogFile.Opened opened = LogFile.open(path, number, newest, isReadOnly);
         if (opened == null) {
-            Files.delete(path);
+            if (!isReadOnly) {
+                Files.delete(path);
+            }
             return;
         }
         if (files.isEmpty()) {
@@ -438,17 +458,21 @@ public final class FileLogStorage implements LogStorage {
     }
 
     private void loadConfigurations(ConfigurationManager configurations) throws IOException {
-        for (int i = 0; i < places.size(); i++) {
-            Place place = places.get(i);
-            LogEntry entry = codec.decoder().decode(place.file().read(place.entry()));
-            if (entry == null) {
-                throw new LogDamagedException(
-                        place.file().path, place.entry().position(), "an entry cannot be decoded");
-            }
+        for (Place place : places) {
+            LogEntry entry = decode(place);
             if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION && configurations != null) {
                 configurations.add(configurationOf(entry));
             }
         }
+    }
+
+    private LogEntry decode(Place place) throws IOException {
+        LogEntry entry = codec.decoder().decode(place.file().read(place.entry()));
+        if (entry == null) {
+            throw new LogDamagedException(
+                    place.file().path, place.entry().position(), "an entry cannot be decoded");
+        }
+        return entry;
     }
 
     private static ConfigurationEntry configurationOf(LogEntry entry) {
@@ -482,7 +506,7 @@ public final class FileLogStorage implements LogStorage {
         recent.clear();
         for (LogFile file : files) {
             try {
-                if (failure == null) {
+                if (failure == null && !isReadOnly) {
                     file.trim();
                 }
                 file.close();

@@ -102,10 +102,7 @@ public final class FileVoteStorage implements RaftMetaStorage {
             return false;
         }
         try {
-            String line = FORMAT + " " + newTerm + " " + (peer.isEmpty() ? "-" : peer.toString());
-            byte[] bytes = line.getBytes(StandardCharsets.UTF_8);
-            String checked = line + " " + checksum(bytes) + "\n";
-            replaceWhenThereIsRoom(checked.getBytes(StandardCharsets.UTF_8));
+            replaceWhenThereIsRoom(encode(newTerm, peer));
         } catch (IOException e) {
             failed = true;
             onFailure.accept(e);
@@ -114,6 +111,17 @@ public final class FileVoteStorage implements RaftMetaStorage {
         term = newTerm;
         votedFor = peer;
         return true;
+    }
+
+    /** Writes the file of a member that has not voted in that term. */
+    static void writeWithoutVote(Path file, long term) throws IOException {
+        DurableFile.write(file, encode(term, PeerId.emptyPeer()));
+    }
+
+    private static byte[] encode(long term, PeerId peer) {
+        String line = FORMAT + " " + term + " " + (peer.isEmpty() ? "-" : peer.toString());
+        String checked = line + " " + checksum(line.getBytes(StandardCharsets.UTF_8)) + "\n";
+        return checked.getBytes(StandardCharsets.UTF_8);
     }
 
     private void replaceWhenThereIsRoom(byte[] content) throws IOException {

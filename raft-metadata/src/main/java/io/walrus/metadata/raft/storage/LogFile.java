@@ -66,9 +66,10 @@ public final class LogFile {
 
     /**
      * Opens a file and reads its frames; cuts a torn last frame if this is the newest file. Null if
-     * it never got its header.
+     * it never got its header. A file that is opened read-only keeps its torn frame.
      */
-    static Opened open(Path path, long number, boolean newest) throws IOException {
+    static Opened open(Path path, long number, boolean newest, boolean isReadOnly)
+            throws IOException {
         byte[] content = Files.readAllBytes(path);
         ByteBuffer header =
                 ByteBuffer.wrap(content, 0, Math.min(content.length, LogFormat.HEADER_BYTES));
@@ -84,18 +85,19 @@ public final class LogFile {
             }
             throw new LogDamagedException(path, 0, "its header is damaged");
         }
-        RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
+        RandomAccessFile file = new RandomAccessFile(path.toFile(), isReadOnly ? "r" : "rw");
         LogFile opened = new LogFile(number, path, file, LogFormat.HEADER_BYTES);
         opened.lastIndexEver = nextIndex - 1;
         try {
-            return new Opened(opened, nextIndex, opened.frames(content, newest));
+            return new Opened(opened, nextIndex, opened.frames(content, newest, isReadOnly));
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
         }
     }
 
-    private List<LogFormat.Frame> frames(byte[] content, boolean newest) throws IOException {
+    private List<LogFormat.Frame> frames(byte[] content, boolean newest, boolean isReadOnly)
+            throws IOException {
         List<LogFormat.Frame> frames = new ArrayList<>();
         while (endPosition < content.length) {
             LogFormat.Frame frame = LogFormat.frameAt(content, (int) endPosition, number);
@@ -103,7 +105,10 @@ public final class LogFile {
                 if (isZeros(content, (int) endPosition)) {
                     allocatedEnd = content.length;
                 } else {
-                    cutTornTail(content, newest);
+                    checkTornTail(content, newest);
+                    if (!isReadOnly) {
+                        cutTornTail(content);
+                    }
                     allocatedEnd = endPosition;
                 }
                 return frames;
@@ -125,7 +130,7 @@ public final class LogFile {
         return true;
     }
 
-    private void cutTornTail(byte[] content, boolean newest) throws IOException {
+    private void checkTornTail(byte[] content, boolean newest) throws IOException {
         for (int at = (int) endPosition + 1; at < content.length; at++) {
             if (LogFormat.frameAt(content, at, number) != null) {
                 throw new LogDamagedException(
@@ -136,6 +141,9 @@ public final class LogFile {
             throw new LogDamagedException(
                     path, endPosition, "a frame is damaged, and newer files follow");
         }
+    }
+
+    private void cutTornTail(byte[] content) throws IOException {
         System.getLogger(LogFile.class.getName())
                 .log(
                         System.Logger.Level.WARNING,

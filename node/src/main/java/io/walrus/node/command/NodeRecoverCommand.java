@@ -1,0 +1,123 @@
+package io.walrus.node.command;
+
+import io.walrus.cli.CliStreams;
+import io.walrus.metadata.codec.MetadataFormatException;
+import io.walrus.metadata.raft.MetadataStartException;
+import io.walrus.node.directory.ClusterRecovery;
+import io.walrus.node.directory.RecoverySummary;
+import io.walrus.node.options.NodeOption;
+import io.walrus.node.options.OptionValues;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code walrus node recover}: turns the directory of a stopped node into a cluster of one. */
+@Command(
+        name = "recover",
+        description = {
+            "Turn the directory of a stopped node into a cluster of one, after most nodes were lost"
+                    + " permanently.",
+            "It first shows what may be missing, and keeps the old metadata. The other nodes can"
+                    + " come back only with empty directories."
+        },
+        sortOptions = false,
+        mixinStandardHelpOptions = true)
+final class NodeRecoverCommand implements Callable<Integer> {
+    private static final int FAILED = 1;
+    private static final int MISUSED = 2;
+
+    @ParentCommand private NodeCommand node;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "The surviving node's directory (default: as for 'walrus node').")
+    private @Nullable String dataDir;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The node's configuration, if that names the directory.")
+    private @Nullable Path config;
+
+    @Option(names = "--dry-run", description = "Show what may be missing, and change nothing.")
+    private boolean isDryRun;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean isConfirmed;
+
+    private final CliStreams streams;
+    private final PrintStream out;
+    private final PrintStream err;
+
+    NodeRecoverCommand(CliStreams streams, PrintStream out, PrintStream err) {
+        this.streams = streams;
+        this.out = out;
+        this.err = err;
+    }
+
+    @Override
+    public Integer call() {
+        Path directory;
+        try {
+            Map<NodeOption, Object> own =
+                    dataDir == null ? Map.of() : Map.of(NodeOption.DATA_DIR, dataDir);
+            directory = node.optionsWith(config, OptionValues.of(own)).directory();
+        } catch (IllegalArgumentException | IOException badOption) {
+            return end(MISUSED, String.valueOf(badOption.getMessage()));
+        }
+        try (ClusterRecovery recovery = ClusterRecovery.open(directory)) {
+            return recover(recovery);
+        } catch (MetadataStartException | MetadataFormatException refused) {
+            return end(FAILED, String.valueOf(refused.getMessage()));
+        } catch (IOException failed) {
+            return end(FAILED, "cannot use " + directory + ": " + failed.getMessage());
+        }
+    }
+
+    private int recover(ClusterRecovery recovery) throws IOException {
+        out.print(RecoverySummary.of(recovery));
+        out.flush();
+        if (isDryRun) {
+            return end(0, "this was a dry run, so nothing was changed");
+        }
+        if (!isConfirmed && !streams.inIsTerminal()) {
+            return end(MISUSED, "nothing was changed. Add --yes to recover the cluster as shown");
+        }
+        if (!isConfirmed && !confirms()) {
+            return end(FAILED, "expected the answer 'yes', so nothing was changed");
+        }
+        Path setAside = recovery.apply();
+        out.printf(
+                "%nNode %d is now the only member of cluster %s.%n"
+                        + "The old metadata is in %s.%n"
+                        + "Start this node as usual. Then start new nodes with empty directories"
+                        + " and --join.%n",
+                recovery.member().nodeId(), recovery.plan().recovered().clusterId(), setAside);
+        out.flush();
+        return 0;
+    }
+
+    private boolean confirms() throws IOException {
+        err.print("Type 'yes' to give up the other nodes and recover the cluster: ");
+        err.flush();
+        String answer =
+                new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8))
+                        .readLine();
+        return answer != null && answer.strip().equalsIgnoreCase("yes");
+    }
+
+    private int end(int exitCode, String message) {
+        err.println("walrus node recover: " + message);
+        return exitCode;
+    }
+}

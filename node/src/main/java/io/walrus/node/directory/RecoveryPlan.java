@@ -1,0 +1,74 @@
+package io.walrus.node.directory;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * What a cluster becomes when it is recovered from one surviving store, and what may be missing.
+ *
+ * @param recovered the state of the new cluster of one
+ * @param removedNodes the members that are given up
+ * @param missing the segments that may have entries and that the survivor does not hold
+ * @param unsealed the open or sealing segments that the survivor holds, possibly in part
+ */
+public record RecoveryPlan(
+        ClusterMetadata recovered,
+        List<NodeMetadata> removedNodes,
+        List<SegmentId> missing,
+        List<SegmentId> unsealed) {
+
+    public RecoveryPlan {
+        removedNodes = List.copyOf(removedNodes);
+        missing = List.copyOf(missing);
+        unsealed = List.copyOf(unsealed);
+    }
+
+    /** Returns the plan for the last state that the survivor knows. A pure function. */
+    public static RecoveryPlan of(
+            ClusterMetadata last, int nodeId, String storeId, String newClusterId) {
+        TreeMap<Integer, NodeMetadata> kept = new TreeMap<>();
+        List<NodeMetadata> removed = new ArrayList<>();
+        for (NodeMetadata node : last.nodes().values()) {
+            if (node.id() == nodeId && node.storeId().equals(storeId)) {
+                kept.put(nodeId, node);
+            } else {
+                removed.add(node);
+            }
+        }
+        List<SegmentId> missing = new ArrayList<>();
+        List<SegmentId> unsealed = new ArrayList<>();
+        for (TopicMetadata topic : last.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                SegmentId id = new SegmentId(topic.name(), segment.number());
+                if (!segment.isAt(nodeId, storeId) && !segment.isSealedEmpty()) {
+                    missing.add(id);
+                } else if (segment.state() != SegmentState.SEALED) {
+                    unsealed.add(id);
+                }
+            }
+        }
+        ClusterMetadata recovered =
+                new ClusterMetadata(
+                        newClusterId,
+                        last.version(),
+                        last.replicationFactor(),
+                        last.ackQuorum(),
+                        last.lastInitialLeader(),
+                        last.epochFloor(),
+                        kept,
+                        Collections.emptySortedSet(),
+                        last.topics(),
+                        Collections.emptySortedMap(),
+                        last.featureLevel(),
+                        last.retention());
+        return new RecoveryPlan(recovered, removed, missing, unsealed);
+    }
+}
