@@ -73,18 +73,25 @@ public final class RecordedClients implements AutoCloseable {
     }
 
     public void start(int writers, int readers, long seed) {
+        start(writers, readers, seed, PAUSE_NANOS);
+    }
+
+    /** Starts clients that pause for the given time after each request. */
+    public void start(int writers, int readers, long seed, long pauseNanos) {
         for (int i = 0; i < writers + readers; i++) {
             var random = new Random(seed * 31 + i);
             boolean writes = i < writers;
             var thread =
-                    new Thread(() -> run(random, writes), (writes ? "writer-" : "reader-") + i);
+                    new Thread(
+                            () -> run(random, writes, pauseNanos),
+                            (writes ? "writer-" : "reader-") + i);
             thread.setDaemon(true);
             threads.add(thread);
             thread.start();
         }
     }
 
-    private void run(Random random, boolean writes) {
+    private void run(Random random, boolean writes, long pauseNanos) {
         int client = clients.incrementAndGet();
         while (!ended.get()) {
             List<Integer> ids = cluster.ids();
@@ -97,7 +104,7 @@ public final class RecordedClients implements AutoCloseable {
                     } else {
                         get(wire, client, node, topic);
                     }
-                    LockSupport.parkNanos(PAUSE_NANOS);
+                    LockSupport.parkNanos(pauseNanos);
                 }
             } catch (IOException broken) {
                 LockSupport.parkNanos(10 * PAUSE_NANOS);

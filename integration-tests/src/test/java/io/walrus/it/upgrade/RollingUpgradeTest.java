@@ -63,7 +63,9 @@ class RollingUpgradeTest {
     /** Longer than any restart: an append whose outcome only the killed node knows waits for it. */
     private static final int ONCE_MILLIS = 120_000;
 
-    private static final long ONCE_PAUSE_NANOS = 20_000_000;
+    /** A heavier load with three replicas and such small segments saturates two cores. */
+    private static final long PAUSE_NANOS = 30_000_000;
+
     private static final int KEYS = 20;
     private static final int STOPPED = 143;
     private static final List<String> TOPICS = List.of("apples", "pears");
@@ -123,11 +125,7 @@ class RollingUpgradeTest {
                                     load::newClient);
                     var once =
                             new IdempotentClient(
-                                    cluster,
-                                    recorder,
-                                    load::newValue,
-                                    ONCE_PAUSE_NANOS,
-                                    ONCE_MILLIS);
+                                    cluster, recorder, load::newValue, PAUSE_NANOS, ONCE_MILLIS);
                     var releasedClient =
                             new ReleasedWriter(
                                     released,
@@ -138,7 +136,7 @@ class RollingUpgradeTest {
                                     () -> "r" + unkeyed.incrementAndGet(),
                                     ONCE_MILLIS)) {
                 workers.start(1);
-                load.start(1, 1, 1);
+                load.start(1, 1, 1, PAUSE_NANOS);
                 once.start(TOPICS, load::newClient);
                 if (hasGroups) {
                     awaitWork = () -> awaitProgress(workers);
