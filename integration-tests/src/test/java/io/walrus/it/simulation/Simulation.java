@@ -124,7 +124,7 @@ final class Simulation {
     private void useOrdinaryTopic() {
         TopicClients topic = topic("orders");
         clients.repeat(600, topic::appendOnce);
-        clients.repeat(200, topic::follow);
+        cluster.machines.forEach(node -> clients.repeat(600, () -> topic.follow(node)));
         clients.repeat(8_000, topic::roll);
         Workers group = group(topic.topic, false, time.oneOf(List.of(0, 1, 2)));
         clients.repeat(5_000, group::redrive);

@@ -11,7 +11,9 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The producers and readers of one topic. They record what they see in the history. */
@@ -28,7 +30,8 @@ final class TopicClients {
      */
     private Place lastAcked = new Place(0, 0);
 
-    private Place tail = new Place(1, 0);
+    /** Where each following reader is, by the node that it keeps using. */
+    private final Map<Integer, Place> tails = new HashMap<>();
 
     TopicClients(Clients clients, String topic) {
         this.clients = clients;
@@ -125,9 +128,9 @@ final class TopicClients {
      * Follows the topic with WAIT and READ. Neither may say "nothing there" before an acknowledged
      * entry.
      */
-    Future<?> follow() {
-        Clients.Session session = clients.connect();
-        Place from = tail;
+    Future<?> follow(Machine through) {
+        Clients.Session session = clients.connect(through);
+        Place from = tails.getOrDefault(through.id, new Place(1, 0));
         boolean hasEntry =
                 from.compareTo(lastAcked) <= 0
                         && clients.cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS;
@@ -141,8 +144,10 @@ final class TopicClients {
         return session.send(request)
                 .onSuccess(
                         reply -> {
+                            Place tail = from;
                             if (reply instanceof Reply.Batch batch) {
                                 tail = new Place(batch.nextSegment(), batch.nextOffset());
+                                tails.put(through.id, tail);
                                 if (!batch.entries().isEmpty()
                                         && tail.segment() == from.segment()) {
                                     call.found(batch.entries().get(0).toString());
