@@ -13,6 +13,8 @@ public final class SessionlessRequests {
     private SessionlessRequests() {}
 
     /**
+     * Serves one request.
+     *
      * @param command an append, REGISTER, or any other request that is routed by its topic
      * @param isPeer whether another node sent it
      */

@@ -63,7 +63,7 @@ public final class Stalls {
      * Forgets finished work, and logs work that has stalled without failing; call it periodically.
      */
     public void tick() {
-        for (Work work : unfinished.values()) {
+        for (Work work : List.copyOf(unfinished.values())) {
             if (!work.isNeeded.getAsBoolean()) {
                 unfinished.remove(work.key, work);
                 work.log.succeeded();
