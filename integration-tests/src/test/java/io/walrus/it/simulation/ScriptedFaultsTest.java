@@ -2,8 +2,11 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -17,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,6 +203,55 @@ final class ScriptedFaultsTest {
                                                 assertThat(err.code())
                                                         .isEqualTo(ErrorCode.NO_LEADER));
                     }
+                });
+    }
+
+    @Test
+    void delayedForwardedAppendDoesNotReachALaterTopicOfTheSameName() {
+        run(
+                3,
+                script -> {
+                    Machine leader = script.replicas().get(0);
+                    Member raftLeader = script.cluster.consensus.leader().orElseThrow();
+                    Machine forwarder =
+                            script.replicas()
+                                    .get(
+                                            script.replicas().get(1).id == raftLeader.process.id
+                                                    ? 2
+                                                    : 1);
+                    long id = script.clients.idOf(TOPIC).orElseThrow();
+                    var append =
+                            new Command.AppendNumbered(
+                                    TOPIC, 1, 7, 0, List.of(Buffer.buffer("late")));
+                    // Opens the connection, so that the append waits in it.
+                    script.clients.await(
+                            script.clients
+                                    .connect(forwarder)
+                                    .send(new Command.Append(TOPIC, Buffer.buffer("early"))));
+                    script.cluster.network.cut(forwarder.id, leader.id, true);
+                    Future<Reply> reply =
+                            script.clients
+                                    .connect(forwarder)
+                                    .send(new Command.Pinned(id, 0, append));
+                    time.runFor(20);
+
+                    Placement same =
+                            ReplicaPlacement.first(
+                                    script.cluster.consensus.state(),
+                                    3,
+                                    leader.id,
+                                    Set.of(1, 2, 3));
+                    raftLeader.propose(new MetadataCommand.DeleteTopic(TOPIC, id));
+                    time.runFor(20);
+                    raftLeader.propose(new MetadataCommand.CreateTopic(TOPIC, same));
+                    time.runFor(100);
+                    script.cluster.network.cut(forwarder.id, leader.id, false);
+
+                    assertThat(script.clients.await(reply))
+                            .isInstanceOfSatisfying(
+                                    Reply.Err.class,
+                                    err -> assertThat(err.code().mayHaveHappened()).isFalse());
+                    assertThat(script.read(leader)).isEmpty();
                 });
     }
 

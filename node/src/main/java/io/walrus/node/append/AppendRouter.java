@@ -143,6 +143,7 @@ public final class AppendRouter {
                             : peers.appendNumbered(
                                     node.get(),
                                     leader.segment().id(),
+                                    request.topicId(),
                                     first.producer(),
                                     first.sequence(),
                                     request.payloads(),

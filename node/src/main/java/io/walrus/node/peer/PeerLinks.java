@@ -141,12 +141,13 @@ public final class PeerLinks {
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */
     private static Future<Reply> send(PeerTransport.Connection client, Command.OnTopic command) {
+        if (!(command instanceof Command.Pinned)) {
+            return client.send(command);
+        }
         return client.send(command)
                 .compose(
                         reply ->
-                                command instanceof Command.Pinned
-                                                && reply instanceof Reply.Err err
-                                                && err.code() == ErrorCode.NO_COMMAND
+                                reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND
                                         ? client.send(command.unpinned())
                                         : Future.succeededFuture(reply));
     }
@@ -172,11 +173,13 @@ public final class PeerLinks {
     /**
      * As {@link #append}, for entries that their producer has numbered.
      *
+     * @param topicId the only incarnation of the topic that may store them; 0: any
      * @param sequence the first one's number
      */
     public Future<ForwardedAppend> appendNumbered(
             NodeMetadata node,
             SegmentId segment,
+            long topicId,
             long producer,
             long sequence,
             List<ByteBuffer> payloads,
@@ -186,13 +189,16 @@ public final class PeerLinks {
                 segment.topic(),
                 payloads,
                 isAtomic,
-                (ahead, entries) ->
-                        new Command.AppendNumbered(
-                                segment.topic(),
-                                segment.number(),
-                                producer,
-                                sequence + ahead,
-                                entries));
+                (ahead, entries) -> {
+                    var append =
+                            new Command.AppendNumbered(
+                                    segment.topic(),
+                                    segment.number(),
+                                    producer,
+                                    sequence + ahead,
+                                    entries);
+                    return topicId == 0 ? append : new Command.Pinned(topicId, 0, append);
+                });
     }
 
     /**
@@ -200,7 +206,7 @@ public final class PeerLinks {
      * append.
      */
     private interface Wording {
-        Command of(int ahead, List<Buffer> entries);
+        Command.OnTopic of(int ahead, List<Buffer> entries);
     }
 
     /** An atomic append is one request; otherwise each entry has its own. */
@@ -222,14 +228,14 @@ public final class PeerLinks {
             boolean isAtomic,
             Wording wording) {
         if (isAtomic) {
-            return client.send(wording.of(0, entries))
+            return send(client, wording.of(0, entries))
                     .otherwise(PeerLinks::failed)
                     .map(reply -> ofBatch(entries.size(), reply));
         }
         var replies = new ReplyCollector(entries.size());
         for (int i = 0; i < entries.size(); i++) {
             int index = i;
-            client.send(wording.of(i, entries.subList(i, i + 1)))
+            send(client, wording.of(i, entries.subList(i, i + 1)))
                     .onComplete(
                             reply -> replies.put(index, reply),
                             failure -> replies.put(index, failed(failure)));
