@@ -10,6 +10,7 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -89,7 +90,7 @@ final class ServerConnection implements AutoCloseable {
         if (topicId == 0 || !serverHasPrefix) {
             return client.send(command);
         }
-        var pinned = new Command.Pinned(topicId, 0, command);
+        var pinned = new PinnedCommand(topicId, 0, command);
         if (CommandWriter.bodyBytesMax(pinned) > options.getFrameBytesMax()) {
             return client.send(command);
         }

@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -46,12 +47,12 @@ final class CallerContextTransport implements CommandTransport {
     }
 
     @Override
-    public Future<Reply> sendApart(Command.Pinned command) {
+    public Future<Reply> sendApart(PinnedCommand command) {
         return here(transport.sendApart(command));
     }
 
     @Override
-    public Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+    public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return here(transport.sendApart(wait, read));
     }
 

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -52,9 +53,9 @@ public interface CommandTransport {
      * Sends a WAIT or TAKE that names its topic by id. The default waits through one of the other
      * methods, without the ids, so it does not notice a deletion during the wait.
      */
-    default Future<Reply> sendApart(Command.Pinned command) {
+    default Future<Reply> sendApart(PinnedCommand command) {
         if (command.request() instanceof GroupCommand.Take take) {
-            return send(new Command.Pinned(
+            return send(new PinnedCommand(
                             command.topicId(), command.groupId(), take.withoutWaiting()))
                     .compose(
                             reply ->
@@ -66,7 +67,7 @@ public interface CommandTransport {
     }
 
     /** Sends a WAIT apart and the READ of the same place, both naming their topic by id. */
-    default Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+    default Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return sendApart(wait)
                 .compose(
                         waited ->

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -45,7 +46,7 @@ record Incarnation(long topicId, long groupId) {
         return topicId == 0 && groupId == 0;
     }
 
-    Command.Pinned pin(Command.OnTopic request) {
-        return new Command.Pinned(topicId, groupId, request);
+    PinnedCommand pin(Command.OnTopic request) {
+        return new PinnedCommand(topicId, groupId, request);
     }
 }

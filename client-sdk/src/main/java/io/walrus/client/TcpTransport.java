@@ -12,6 +12,7 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -155,12 +156,12 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     }
 
     @Override
-    public Future<Reply> sendApart(Command.Pinned command) {
+    public Future<Reply> sendApart(PinnedCommand command) {
         return longPolls.send(command);
     }
 
     @Override
-    public Future<Reply> sendApart(Command.Pinned wait, Command.Pinned read) {
+    public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return longPolls.exchange(connection -> connection.sendTogether(wait, read));
     }
 

@@ -9,6 +9,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
@@ -289,7 +290,7 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Reply> send(Command command) {
-        if (command instanceof Command.Pinned pinned
+        if (command instanceof PinnedCommand pinned
                 && pinned.verb() == Verb.TAKE
                 && pinned.waitMillis() > 0) {
             return transport.sendApart(pinned);

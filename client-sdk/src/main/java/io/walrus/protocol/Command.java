@@ -41,7 +41,7 @@ public sealed interface Command extends Request {
         return 0;
     }
 
-    /** This request without the prefix of {@link Pinned}. */
+    /** This request without the prefix of {@link PinnedCommand}. */
     default Command unpinned() {
         return this;
     }
@@ -55,61 +55,8 @@ public sealed interface Command extends Request {
     /** Every command about a group of a topic: see {@link GroupCommand}. */
     non-sealed interface OnGroup extends OnTopic {}
 
-    /**
-     * A request that is valid for one incarnation of its topic and group only: {@code FOR <topicId>
-     * <groupId> <request>}. If either was deleted, the answer is {@code NO_TOPIC} or {@code
-     * NO_GROUP}, even if another one has the same name by now. The prefix is not a verb: {@link
-     * #verb()} is that of the request, and so is the reply.
-     *
-     * @param topicId the {@code topic_id} that STATE returned; 0 for any
-     * @param groupId the {@code group_id} that GROUP returned; 0 for any
-     * @param request any request about a topic, except REGISTER, STATE and appends other than
-     *     APPENDP
-     */
-    record Pinned(long topicId, long groupId, OnTopic request) implements OnTopic {
-        static final String PREFIX = "FOR";
-        static final String USAGE = "FOR <topicId> <groupId> <request>";
-
-        public Pinned {
-            if (topicId < 0 || groupId < 0) {
-                throw new IllegalArgumentException(
-                        "ids must be at least 0, got %d and %d".formatted(topicId, groupId));
-            }
-            if (request instanceof Pinned
-                    || request instanceof Register
-                    || request instanceof State
-                    || (request.verb().group() == Verb.Group.APPEND
-                            && !(request instanceof AppendNumbered))) {
-                throw new IllegalArgumentException(
-                        request.verb() + " cannot be sent with this prefix");
-            }
-        }
-
-        @Override
-        public Verb verb() {
-            return request.verb();
-        }
-
-        @Override
-        public String topic() {
-            return request.topic();
-        }
-
-        @Override
-        public List<Buffer> entries() {
-            return request.entries();
-        }
-
-        @Override
-        public int waitMillis() {
-            return request.waitMillis();
-        }
-
-        @Override
-        public OnTopic unpinned() {
-            return request;
-        }
-    }
+    /** A request behind a prefix: see {@link PinnedCommand}. */
+    non-sealed interface Prefixed extends OnTopic {}
 
     /** Creates the topic, or finds that it exists; {@code OK} both times. */
     record Register(String topic) implements OnTopic {
@@ -119,8 +66,7 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Appends one entry, which may be empty; answered by {@code OK} when the node's promise of
-     * durability holds.
+     * Appends one entry, which may be empty; answered by {@code OK} once it is stored as promised.
      */
     record Put(String topic, Buffer payload) implements OnTopic {
         public Put {
@@ -332,10 +278,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Asks where a named cursor stands; one that was never committed stands at the first entry
-     * still kept.
-     */
+    /** Asks for the position of a named cursor; a new one is at the first retained entry. */
     record Cursor(String topic, String name) implements OnTopic {
         public Cursor {
             TopicName.check(topic);
@@ -494,10 +437,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Has the asked node hand over all that it leads; it leads nothing new until {@link Undrain} or
-     * its next start.
-     */
+    /** Hands over what the node leads; it leads nothing until {@link Undrain} or a restart. */
     record Drain() implements Command {}
 
     /** Ends what {@link Drain} began: the asked node may be given segments again. */

@@ -22,7 +22,7 @@ public final class CommandParser {
         Verb verb = VerbIndex.ofKey(verbKey(bytes, start, end));
         Words words = new Words(bytes, start, end);
         if (verb == null) {
-            return words.is(Command.Pinned.PREFIX) ? pinned(bytes, words) : noCommand(words);
+            return words.is(PinnedCommand.PREFIX) ? pinned(bytes, words) : noCommand(words);
         }
         try {
             return verb.read(new Arguments(verb, words, names));
@@ -41,13 +41,13 @@ public final class CommandParser {
                 || groupId < 0
                 || !words.next()
                 || words.start() == words.end()
-                || words.is(Command.Pinned.PREFIX)) {
+                || words.is(PinnedCommand.PREFIX)) {
             return badPrefix("expected two decimal ids and a request");
         }
         Request request = parse(bytes, words.start(), words.end());
         if (request instanceof Command.OnTopic onTopic) {
             try {
-                return new Command.Pinned(topicId, groupId, onTopic);
+                return new PinnedCommand(topicId, groupId, onTopic);
             } catch (IllegalArgumentException refused) {
                 return badPrefix(refused.getMessage());
             }
@@ -58,7 +58,7 @@ public final class CommandParser {
     }
 
     private static CommandRefused badPrefix(String what) {
-        return new CommandRefused(ErrorCode.BAD_REQUEST, what + "; usage: " + Command.Pinned.USAGE);
+        return new CommandRefused(ErrorCode.BAD_REQUEST, what + "; usage: " + PinnedCommand.USAGE);
     }
 
     private static long verbKey(Buffer bytes, int start, int end) {

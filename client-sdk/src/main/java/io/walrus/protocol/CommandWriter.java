@@ -22,9 +22,9 @@ public final class CommandWriter {
     public static void append(Buffer out, Command command) {
         int at = out.length();
         out.appendIntLE(0);
-        if (command instanceof Command.Pinned pinned) {
+        if (command instanceof PinnedCommand pinned) {
             out.appendString(
-                    Command.Pinned.PREFIX + " " + pinned.topicId() + " " + pinned.groupId() + " ");
+                    PinnedCommand.PREFIX + " " + pinned.topicId() + " " + pinned.groupId() + " ");
         }
         out.appendBytes(command.verb().ascii());
         if (command instanceof Command.OnTopic onTopic) {
@@ -50,7 +50,7 @@ public final class CommandWriter {
     /** All but the entries. */
     private static long headBytesMax(Command command) {
         if (command.unpinned() instanceof Command.AppendNumbered numbered) {
-            int prefix = command instanceof Command.Pinned ? PREFIX_BYTES_MAX : 0;
+            int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) numbered.topic().length();
         }
         if (command instanceof Command.Auth auth) {

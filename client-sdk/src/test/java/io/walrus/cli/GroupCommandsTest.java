@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
@@ -57,12 +58,12 @@ class GroupCommandsTest extends CliAtServer {
         assertThat(run("group", "take", "t", "g").out()).isEqualTo("hello\n");
         assertThat(server.received())
                 .endsWith(
-                        new Command.Pinned(
+                        new PinnedCommand(
                                 4, 5, new GroupCommand.Acknowledge("t", "g", List.of(RECEIPT))));
         assertThat(run("group", "take", "t", "g", "--give-back").out()).isEqualTo("hello\n");
         assertThat(server.received())
                 .endsWith(
-                        new Command.Pinned(
+                        new PinnedCommand(
                                 4,
                                 5,
                                 new GroupCommand.GiveBack(

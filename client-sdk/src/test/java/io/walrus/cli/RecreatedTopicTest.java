@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.io.IOException;
@@ -55,12 +56,12 @@ class RecreatedTopicTest extends CliAtServer {
         log.with("t", "first");
         useServer(
                 request ->
-                        request instanceof Command.Pinned
+                        request instanceof PinnedCommand
                                 ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command: FOR")
                                 : recreated(request));
 
         assertThat(run(line.split(" ", -1)).out()).contains("first");
-        assertThat(server.received()).filteredOn(Command.Pinned.class::isInstance).hasSize(1);
+        assertThat(server.received()).filteredOn(PinnedCommand.class::isInstance).hasSize(1);
     }
 
     /** The topic is replaced just before the first request other than STATE. */
@@ -69,7 +70,7 @@ class RecreatedTopicTest extends CliAtServer {
             return new Reply.Json("{\"current_segment\":1,\"topic_id\":" + id + "}");
         }
         id = 2;
-        if (request instanceof Command.Pinned pinned) {
+        if (request instanceof PinnedCommand pinned) {
             return pinned.topicId() == 1
                     ? Reply.Err.unknownTopic("t")
                     : log.apply(pinned.request());

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer.Conversation;
@@ -78,7 +79,7 @@ final class FaultyLog {
         if (request instanceof Command.AppendNumbered append) {
             return append(append);
         }
-        if (request instanceof Command.Pinned pinned
+        if (request instanceof PinnedCommand pinned
                 && pinned.request() instanceof Command.Find find) {
             return find(find);
         }

@@ -10,6 +10,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -138,7 +139,7 @@ class IncarnationsTest {
 
         @Override
         public Future<Reply> send(Command command) {
-            if (command instanceof Command.Pinned pinned) {
+            if (command instanceof PinnedCommand pinned) {
                 received.add(pinned.topicId() + " " + pinned.groupId() + " " + command.verb());
                 if (!knowsPrefix) {
                     return Future.succeededFuture(NO_COMMAND);

@@ -11,6 +11,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer;
@@ -195,7 +196,7 @@ class StoredOnceTest {
                                 : new Reply.Place(2, 0);
                     } else if (((Command) request).unpinned() instanceof Command.Find) {
                         // Without the new id, a node that is behind searches the deleted topic.
-                        return request instanceof Command.Pinned pinned && pinned.topicId() == 9
+                        return request instanceof PinnedCommand pinned && pinned.topicId() == 9
                                 ? new Reply.Place(1, 0)
                                 : Reply.empty();
                     }

@@ -33,7 +33,7 @@ class PinnedCommandTest {
     @ParameterizedTest
     @MethodSource("requests")
     void requestIsReadBackWithItsIdsAndFitsItsAnnouncedSize(Command.OnTopic inner) {
-        var pinned = new Command.Pinned(Long.MAX_VALUE, Long.MAX_VALUE, inner);
+        var pinned = new PinnedCommand(Long.MAX_VALUE, Long.MAX_VALUE, inner);
 
         Buffer frame = framed(pinned);
 
@@ -45,7 +45,7 @@ class PinnedCommandTest {
 
     @Test
     void prefixPrecedesTheUnchangedRequest() {
-        var pinned = new Command.Pinned(12, 0, new Command.Read("t", 1, 5, 99));
+        var pinned = new PinnedCommand(12, 0, new Command.Read("t", 1, 5, 99));
 
         assertThat(framed(pinned)).isEqualTo(framed("FOR 12 0 READ t 1 5 99"));
         assertThat(request("FOR 12 0 READ t 1 5 99")).isEqualTo(pinned);
@@ -92,6 +92,6 @@ class PinnedCommandTest {
     @Test
     void negativeIdIsIllegal() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new Command.Pinned(-1, 0, new Command.Get("t")));
+                .isThrownBy(() -> new PinnedCommand(-1, 0, new Command.Get("t")));
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.Promise;
 import io.walrus.client.CommandTransport;
 import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /** Connects a client to the node in the same process; any thread. */
@@ -24,7 +25,7 @@ final class LocalTransport implements CommandTransport {
     }
 
     @Override
-    public Future<Reply> sendApart(Command.Pinned command) {
+    public Future<Reply> sendApart(PinnedCommand command) {
         return send(command);
     }
 

@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.access.NewToken;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ class PinnedWireTest {
             WalrusClient client = node.node().client();
             NodeFixture.await(client.register("t"));
 
-            var waited = client.send(new Command.Pinned(0, 0, new Command.Wait("t", 1, 0, 10_000)));
+            var waited = client.send(new PinnedCommand(0, 0, new Command.Wait("t", 1, 0, 10_000)));
             NodeFixture.await(client.put("t", Buffer.buffer("a")));
 
             assertThat(NodeFixture.await(waited)).isEqualTo(Reply.ok());

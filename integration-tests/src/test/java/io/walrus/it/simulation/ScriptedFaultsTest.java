@@ -13,6 +13,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
@@ -232,7 +233,7 @@ final class ScriptedFaultsTest {
                     Future<Reply> reply =
                             script.clients
                                     .connect(forwarder)
-                                    .send(new Command.Pinned(id, 0, append));
+                                    .send(new PinnedCommand(id, 0, append));
                     time.runFor(20);
 
                     Placement same =

@@ -8,6 +8,7 @@ import io.walrus.it.history.Place;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -180,7 +181,7 @@ final class TopicClients {
     private Future<?> delete(long id) {
         Clients.Session session = clients.connect();
         HistoryRecorder.ChangeCall call = history.delete(session.client(), session.node(), topic);
-        return session.send(new Command.Pinned(id, 0, new Command.Delete(topic)))
+        return session.send(new PinnedCommand(id, 0, new Command.Delete(topic)))
                 .onSuccess(reply -> recordChange(call, reply));
     }
 

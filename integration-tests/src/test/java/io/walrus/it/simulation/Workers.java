@@ -8,6 +8,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -101,7 +102,7 @@ final class Workers {
                         1 << 16,
                         holdMillis,
                         time.chance(0.3) ? 200 : 0);
-        return session.send(new Command.Pinned(topicId, groupId.get(), take))
+        return session.send(new PinnedCommand(topicId, groupId.get(), take))
                 .compose(
                         reply -> {
                             if (reply instanceof Reply.Entries some) {
@@ -128,8 +129,7 @@ final class Workers {
     }
 
     private Future<Reply> send(Taken taken, GroupCommand command) {
-        return clients.connect()
-                .send(new Command.Pinned(taken.topicId(), taken.groupId(), command));
+        return clients.connect().send(new PinnedCommand(taken.topicId(), taken.groupId(), command));
     }
 
     private Future<?> acknowledge(Taken taken) {
@@ -160,7 +160,7 @@ final class Workers {
         HistoryRecorder.ChangeCall call =
                 history.deleteGroup(session.client(), session.node(), topic, GROUP);
         return session.send(
-                        new Command.Pinned(0, groupId.get(), new GroupCommand.Delete(topic, GROUP)))
+                        new PinnedCommand(0, groupId.get(), new GroupCommand.Delete(topic, GROUP)))
                 .onSuccess(reply -> TopicClients.recordChange(call, reply));
     }
 

@@ -17,6 +17,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -196,7 +197,7 @@ public final class SegmentReader {
         return holder.isEmpty()
                 ? CompletableFuture.failedFuture(new RefusedException(notNow(segment.id())))
                 : peers.askBriefly(
-                                holder.get(), new Command.Pinned(segment.topic().id(), 0, question))
+                                holder.get(), new PinnedCommand(segment.topic().id(), 0, question))
                         .map(answer::apply)
                         .toCompletionStage();
     }

@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -141,7 +142,7 @@ public final class PeerLinks {
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */
     private static Future<Reply> send(PeerTransport.Connection client, Command.OnTopic command) {
-        if (!(command instanceof Command.Pinned)) {
+        if (!(command instanceof PinnedCommand)) {
             return client.send(command);
         }
         return client.send(command)
@@ -197,7 +198,7 @@ public final class PeerLinks {
                                     producer,
                                     sequence + ahead,
                                     entries);
-                    return topicId == 0 ? append : new Command.Pinned(topicId, 0, append);
+                    return topicId == 0 ? append : new PinnedCommand(topicId, 0, append);
                 });
     }
 

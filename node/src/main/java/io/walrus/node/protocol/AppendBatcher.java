@@ -8,6 +8,7 @@ import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ final class AppendBatcher {
                 sendAtomic(Destination.of(batch.topic(), batch.segment()), -1, batch.entries(), i);
             } else if (request instanceof Command.AppendNumbered numbered) {
                 addNumbered(numbered, 0, i);
-            } else if (request instanceof Command.Pinned pinned
+            } else if (request instanceof PinnedCommand pinned
                     && pinned.request() instanceof Command.AppendNumbered numbered) {
                 addNumbered(numbered, pinned.topicId(), i);
             } else {

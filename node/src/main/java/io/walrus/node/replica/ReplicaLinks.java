@@ -13,6 +13,7 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +36,7 @@ final class ReplicaLinks {
     private final Scheduler scheduler;
     private final Sender ordered;
     private final Sender unordered;
-    private BiConsumer<Command.Pinned, Consumer<Reply>> here;
+    private BiConsumer<PinnedCommand, Consumer<Reply>> here;
 
     /** By node, so that a node that is down is logged once and not for each of its segments. */
     private final Map<Integer, FailureLog> unanswered = new ConcurrentHashMap<>();
@@ -54,7 +55,7 @@ final class ReplicaLinks {
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
-    void answerHere(BiConsumer<Command.Pinned, Consumer<Reply>> requests) {
+    void answerHere(BiConsumer<PinnedCommand, Consumer<Reply>> requests) {
         here = requests;
     }
 
@@ -71,7 +72,7 @@ final class ReplicaLinks {
      * RefusedException} that names the node if the reply is an error, or if none came.
      */
     CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
-        var pinned = new Command.Pinned(segment.topic().id(), 0, command);
+        var pinned = new PinnedCommand(segment.topic().id(), 0, command);
         Promise<Reply> answer = Promise.promise();
         if (node == self) {
             here.accept(pinned, answer::tryComplete);

@@ -15,6 +15,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.Locale;
 import java.util.Optional;
@@ -59,7 +60,7 @@ public final class ReplicaRequests {
     }
 
     /** Answers any of the requests below; refuses other ones. */
-    void answer(Command.Pinned pinned, Consumer<Reply> answer) {
+    void answer(PinnedCommand pinned, Consumer<Reply> answer) {
         Command.OnTopic request = pinned.request();
         Optional<TopicMetadata> topic =
                 metadata.view()

@@ -22,6 +22,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -127,7 +128,7 @@ public final class Replication implements Replicas {
     /** Asks the leader of an open segment to roll it over. */
     void askToRoll(StoredSegment segment, int leader) {
         var roll =
-                new Command.Pinned(
+                new PinnedCommand(
                         segment.topic().id(), 0, new Command.Roll(segment.topic().name()));
         metadata.view().node(leader).ifPresent(node -> peers.ask(node, roll));
     }

@@ -12,6 +12,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentSize;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.HashMap;
 import java.util.List;
@@ -78,7 +79,7 @@ public final class TopicSizes {
 
     private CompletionStage<Map<Integer, SegmentSize>> ask(NodeMetadata node, TopicMetadata topic) {
         return peers.askBriefly(
-                        node, new Command.Pinned(topic.id(), 0, new Command.Sizes(topic.name())))
+                        node, new PinnedCommand(topic.id(), 0, new Command.Sizes(topic.name())))
                 .map(reply -> reply instanceof Reply.Json json ? parse(json) : noSizes())
                 .otherwise(noAnswer -> noSizes())
                 .toCompletionStage();

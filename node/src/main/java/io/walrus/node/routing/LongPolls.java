@@ -19,6 +19,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.Comparator;
 import java.util.List;
@@ -243,7 +244,7 @@ final class LongPolls {
             return done(unknown("node " + nodeId + " leads the topic"));
         }
         var once = new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0);
-        return peers.askBriefly(node.get(), new Command.Pinned(topic.id(), 0, once))
+        return peers.askBriefly(node.get(), new PinnedCommand(topic.id(), 0, once))
                 .map(
                         reply -> {
                             if (reply instanceof Reply.Empty && wait.timeoutMillis() > 0) {

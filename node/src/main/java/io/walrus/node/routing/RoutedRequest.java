@@ -2,6 +2,7 @@ package io.walrus.node.routing;
 
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.function.BooleanSupplier;
@@ -42,7 +43,7 @@ record RoutedRequest(
             Consumer<Reply> answer) {
         this(
                 (Command.OnTopic) sent.unpinned(),
-                sent instanceof Command.Pinned pinned
+                sent instanceof PinnedCommand pinned
                         ? new Pin(pinned.topicId(), pinned.groupId(), 0)
                         : new Pin(0, 0, 0),
                 isForwarded,
@@ -59,7 +60,7 @@ record RoutedRequest(
 
     /** The request as it is sent to another node, which must not apply it to a later topic. */
     Command.OnTopic toForward() {
-        return new Command.Pinned(pin.foundTopicId(), pin.groupId(), command);
+        return new PinnedCommand(pin.foundTopicId(), pin.groupId(), command);
     }
 
     /** The same question in other words, with an answer of its own, that waits for no leader. */

@@ -9,6 +9,7 @@ import io.walrus.node.append.AppendRouter;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -168,7 +169,7 @@ public final class Router {
         return new GroupPositions(
                         (command, answer) ->
                                 ask(
-                                        new Command.Pinned(topic.id(), 0, command),
+                                        new PinnedCommand(topic.id(), 0, command),
                                         false,
                                         () -> true,
                                         answer))

@@ -21,6 +21,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -228,7 +229,7 @@ final class ReplicaRequestsTest {
         metadata.apply(new MetadataCommand.CreateTopic(TOPIC, new Placement(1, List.of(1, 2, 3))));
 
         requests.answer(
-                new Command.Pinned(deletedId, 0, new Command.Copy(TOPIC, 1, 0, 1)), replies::add);
+                new PinnedCommand(deletedId, 0, new Command.Copy(TOPIC, 1, 0, 1)), replies::add);
         finishNewestFirst();
 
         assertThat(replies).containsExactly(Reply.Err.unknownTopic(TOPIC));

@@ -3,9 +3,9 @@ package io.walrus.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ class LongTakesTest {
                         () -> nowNanos);
         var take = new GroupCommand.Take("orders", "billing", 1, 1, 1, 1_000);
         for (long groupId = 2; groupId <= 3; groupId++) {
-            var pinned = new Command.Pinned(1, groupId, take);
+            var pinned = new PinnedCommand(1, groupId, take);
             takes.add(take, new RoutedRequest(pinned, false, 0, () -> true, replies::add));
         }
         answer = ENTRIES;
