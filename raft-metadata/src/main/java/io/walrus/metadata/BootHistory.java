@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The boots that a data directory has been through, which tell it apart from an old copy of itself.
+ * The boots that a data directory has been through, which distinguish it from an old copy.
  *
  * <p>Boot numbers grow by a random step. A restored copy therefore takes other numbers than the
  * original did, and its history lacks the boots that the original had after the copy was made.

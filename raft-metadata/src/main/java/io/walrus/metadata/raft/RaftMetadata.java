@@ -68,7 +68,7 @@ public final class RaftMetadata implements MetadataService {
      * Completes when this node is a voting member, registered with its current addresses and boot,
      * and has seen a leader. Joining is retried until then; it fails only when the member stops
      * before, with {@link NodeRemovedException} when the node was removed from its cluster and has
-     * nobody to join, and with {@link OutdatedDirectoryException} when its directory is an old
+     * no member to join, and with {@link OutdatedDirectoryException} when its directory is an old
      * copy.
      */
     public CompletionStage<Void> ready() {

@@ -169,9 +169,9 @@ public final class MemberDirectory implements AutoCloseable {
     }
 
     /**
-     * Removes everything but the lock and what was set aside. Only for a store that nobody was
-     * promised anything by: on the way there it is marked as one, so that a crash leaves nothing
-     * that a later start stumbles over.
+     * Removes everything but the lock and what was set aside. Only for a store that has made no
+     * promises: on the way there it is marked as one, so that a crash leaves nothing that a later
+     * start stumbles over.
      */
     public void clear() {
         identity().ifPresent(known -> save(known.at(StoreIdentity.Stage.FOUNDING)));
