@@ -80,6 +80,10 @@ class RollingUpgradeTest {
                     "(ERR )?(NO_LEADER|UNKNOWN|STOPPING|TIMED_OUT) .*|java\\.(io|net)\\..*",
                     Pattern.DOTALL);
 
+    /** Only {@code ee2936d} sends this, to a GET that is in flight when its leader changes. */
+    private static final Pattern RELEASED_DEFECT =
+            Pattern.compile("ERR INTERNAL SegmentId\\[.*] is led here no more");
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
 
@@ -223,9 +227,11 @@ class RollingUpgradeTest {
                 history.operations().stream().map(Object::toString).toList());
         assertThat(HistoryChecker.check(history)).allMatch(RollingUpgradeTest::isStarvation);
         assertThat(history.operations())
-                .as("failures that a node which is away does not bring")
-                .noneMatch(
-                        call -> !failure(call).isEmpty() && !AWAY.matcher(failure(call)).matches());
+                .filteredOn(call -> !failure(call).isEmpty())
+                .filteredOn(call -> !AWAY.matcher(failure(call)).matches())
+                .filteredOn(call -> !RELEASED_DEFECT.matcher(failure(call)).matches())
+                .as("failures that a stopped node does not explain")
+                .isEmpty();
     }
 
     /**
