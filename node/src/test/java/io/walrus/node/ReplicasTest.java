@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ final class ReplicasTest {
     }
 
     @Test
+    @Tag("slow")
     void nodeWithANewDiskGetsAllSegmentsBackAndTheOthersMayBeLostThen() {
         try (ThreeNodes three = start(draft -> {})) {
             WalrusClient client = three.node(1).client();

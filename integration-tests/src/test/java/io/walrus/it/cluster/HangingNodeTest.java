@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that hangs holds up who needs it, and nobody else. */
+@Tag("slow")
 class HangingNodeTest {
 
     private static final Duration WAIT = Duration.ofMinutes(1);

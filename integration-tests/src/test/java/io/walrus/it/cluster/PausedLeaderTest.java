@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,7 @@ class PausedLeaderTest {
     }
 
     @Test
+    @Tag("slow")
     void aClientWritesOnWhileItsLeaderHangs() throws Exception {
         Vertx vertx = Vertx.vertx();
         try (FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of())) {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * again, {@code -Dwalrus.mix.faults=KILL,PAUSE} for some of the faults. A run that fails keeps its
  * directories, logs, thread dumps and history.
  */
+@Tag("slow")
 class RandomFaultsTest {
 
     private static final int KEYS = 20;

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -145,6 +146,7 @@ class ThreeNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void topicWithOneReplicaTakesWritesAgainAndWaitsForItsEntries() throws IOException {
         assertThat(ask(nodes.get(0), "FACTOR 1")).isEqualTo("OK");
         int leader = killTheLeader();
