@@ -15,6 +15,12 @@ import java.util.zip.CRC32C;
  */
 public final class FrameReader {
 
+    /**
+     * Verifying a larger batch for each of its entries would be slow, so its checksum is trusted
+     * briefly. It is never trusted for long: the bytes may be damaged later.
+     */
+    private static final int ALWAYS_VERIFIED_BYTES = 16 << 10;
+
     private final StreamFile file;
     private final FileView window;
     private final CRC32C crc = new CRC32C();
@@ -266,11 +272,12 @@ public final class FrameReader {
         if (!window.load(position, frameBytes)) {
             return false;
         }
-        if (count > 1 && file.lastVerified() == position) {
+        boolean isLargeBatch = count > 1 && frameBytes > ALWAYS_VERIFIED_BYTES;
+        if (isLargeBatch && file.wasJustVerified(position)) {
             return true;
         }
         boolean whole = FrameFormat.isWhole(window.bytes, window.view, crc, position - window.base);
-        if (whole && count > 1) {
+        if (whole && isLargeBatch) {
             file.verified(position);
         }
         return whole;

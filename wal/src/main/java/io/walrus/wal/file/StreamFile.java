@@ -35,7 +35,7 @@ public final class StreamFile {
     private volatile int durableBytes;
     private volatile boolean dirty;
     private volatile boolean indexed;
-    private volatile int lastVerified;
+    private volatile Verified lastVerified = new Verified(-1, 0);
 
     /** Shared by readers without a lock: any frame that one of them has put here is valid. */
     private FrameStart lastRead;
@@ -221,16 +221,16 @@ public final class StreamFile {
         firstOffsetGuessed = startsAt;
     }
 
-    /**
-     * Position of the batch that was verified last, so that reading it entry by entry verifies it
-     * once.
-     */
-    int lastVerified() {
-        return lastVerified;
+    private record Verified(int position, long nanos) {}
+
+    /** Whether the batch at that position was the last one verified, less than a second ago. */
+    boolean wasJustVerified(int position) {
+        Verified last = lastVerified;
+        return last.position() == position && System.nanoTime() - last.nanos() < 1_000_000_000L;
     }
 
     void verified(int position) {
-        lastVerified = position;
+        lastVerified = new Verified(position, System.nanoTime());
     }
 
     /** The frame at which a read ended last, or null. Most reads go on there. */
