@@ -225,7 +225,7 @@ final class ReplicaRepair {
     }
 
     private void dropIfHeld(StoredSegment segment) {
-        if (store.replicas().isHeld(segment)) {
+        if (store.replicas().isHeld(segment) || store.replicas().isDamaged(segment)) {
             store.replicas().drop(segment);
         }
     }

@@ -190,13 +190,14 @@ public final class SegmentStore {
     /** Topics that have a segment or a cursor here. */
     public Set<StoredTopic> topics() {
         var held = new HashSet<StoredTopic>();
+        replicas.damaged().forEach(segment -> held.add(segment.topic()));
         wal.topics().forEach(stream -> SegmentStreams.topicOf(stream).ifPresent(held::add));
         return held;
     }
 
-    /** The segments of which anything is here. */
+    /** The segments of which anything is here, if only a record of damage. */
     public Set<StoredSegment> segments() {
-        var held = new HashSet<StoredSegment>();
+        var held = new HashSet<>(replicas.damaged());
         wal.topics().forEach(stream -> SegmentStreams.segmentOf(stream).ifPresent(held::add));
         return held;
     }
