@@ -116,8 +116,15 @@ final class MembershipFaults {
                             changing = Optional.empty();
                             if (outcome.isApplied()
                                     && cluster.consensus.state().node(machine.id).isEmpty()) {
+                                // A removed node that was started again meanwhile may be rejoining
+                                // with its data.
+                                boolean isBack =
+                                        command instanceof MetadataCommand.ExpelNode
+                                                && machine.running().isPresent();
                                 machine.kill();
-                                machine.wipe();
+                                if (!isBack) {
+                                    machine.wipe();
+                                }
                                 later.accept(8_000, machine::start);
                             }
                         });
