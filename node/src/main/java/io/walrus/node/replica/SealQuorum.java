@@ -92,8 +92,7 @@ final class SealQuorum {
         var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
         var quorum = new SealQuorum(links, segment, state, request, targets, work);
         targets.first().forEach(quorum::ask);
-        Runnable noSpares =
-                links.scheduler().scheduleTimeout(SPARES_AFTER_MILLIS, quorum::askSpares);
+        Runnable noSpares = links.scheduler().scheduleTimeout(SPARES_AFTER_MILLIS, quorum::watch);
         Runnable noLimit =
                 links.scheduler().scheduleTimeout(MILLIS_MAX, () -> quorum.fail(ErrorCode.UNKNOWN));
         quorum.done.whenComplete(
@@ -102,6 +101,16 @@ final class SealQuorum {
                     noLimit.run();
                 });
         return quorum.done;
+    }
+
+    /** Ends an attempt that was overtaken, even if no replica is left whose reply would end it. */
+    private void watch() {
+        if (isOver()) {
+            fail(ErrorCode.UNKNOWN);
+        } else {
+            askSpares();
+            links.scheduler().schedule(RETRY_MILLIS_MAX, this::watch);
+        }
     }
 
     private void askSpares() {
