@@ -172,6 +172,33 @@ final class ScriptedFaultsTest {
     }
 
     @Test
+    void recoveryWaitsForTheThirdReplicaInsteadOfTrustingADamagedCursor() {
+        run(
+                3,
+                script -> {
+                    List<Machine> replicas = script.replicas();
+                    script.append(ENTRIES);
+                    replicas.get(2).kill();
+                    time.runFor(4_000);
+                    assertThat(script.clients.insist(new Command.Get(TOPIC)))
+                            .isEqualTo(new Reply.OkPayload(Buffer.buffer("first")));
+                    replicas.get(0).kill();
+                    assertThat(replicas.get(1).shutDown()).isTrue();
+                    // Segment 1, offset 1, term 1.
+                    flip(replicas.get(1), "\0\0\0\0\0\0\0\1".repeat(3));
+                    replicas.subList(1, 3).forEach(Machine::start);
+                    time.runFor(20_000);
+                    assertThat(script.segment(1).state()).isEqualTo(SegmentState.SEALING);
+
+                    replicas.get(0).start();
+                    time.runFor(8_000);
+
+                    assertThat(script.clients.insist(new Command.Get(TOPIC)))
+                            .isEqualTo(new Reply.OkPayload(Buffer.buffer("second")));
+                });
+    }
+
+    @Test
     void leaderThatIsCutOffDoesNotSayThatNothingIsThere() {
         run(
                 3,

@@ -150,7 +150,7 @@ final class RecoveryRun {
                             .formatted(
                                     segment.answersNeeded(),
                                     segment.replicas(),
-                                    nodesOf(SegmentRecovery.healthy(told))));
+                                    nodesOf(SegmentRecovery.witnesses(told))));
         }
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =

@@ -172,6 +172,9 @@ public final class ReplicaRequests {
         if (wasDamaged || store.replicas().isDamaged(held)) {
             answer.put("damaged", new JsonArray(store.replicas().damagedOffsets(held)));
         }
+        if (store.replicas().isCursorDamaged(held.topic())) {
+            answer.put("isCursorDamaged", true);
+        }
         return new Reply.Json(answer.encode());
     }
 

@@ -27,17 +27,19 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
      * What one replica has, on disk; it takes nothing more from the leader.
      *
      * @param damage the offsets that it knows to be unreadable; absent if its copy is not damaged
+     * @param isCursorDamaged whether it may have confirmed a later cursor than it reports
      */
     record Answer(
             Replica replica,
             long count,
             boolean isSealed,
             CursorPosition cursor,
-            Optional<List<Long>> damage) {
+            Optional<List<Long>> damage,
+            boolean isCursorDamaged) {
 
         /** The answer of a healthy replica. */
         Answer(Replica replica, long count, boolean isSealed, CursorPosition cursor) {
-            this(replica, count, isSealed, cursor, Optional.empty());
+            this(replica, count, isSealed, cursor, Optional.empty(), false);
         }
 
         boolean isHealthy() {
@@ -64,24 +66,30 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
                                     offsets ->
                                             offsets.stream()
                                                     .map(offset -> ((Number) offset).longValue())
-                                                    .toList()));
+                                                    .toList()),
+                    told.getBoolean("isCursorDamaged", false));
         }
     }
 
     /**
-     * Whether the answers include every acknowledged entry, or all the entries that can still be
-     * found.
+     * Whether the answers include every acknowledged entry and cursor position, or all that can
+     * still be found.
      *
      * @param holders the replicas that are still members
      */
     static boolean isSufficient(
             SegmentMetadata segment, Collection<Integer> holders, Collection<Answer> answers) {
-        return healthy(answers).size() >= segment.answersNeeded()
+        return witnesses(answers).size() >= segment.answersNeeded()
                 || !answers.isEmpty()
                         && answers.stream()
                                 .map(answer -> answer.replica().node())
                                 .toList()
                                 .containsAll(holders);
+    }
+
+    /** The answers that can vouch for both the entries and the cursor. */
+    static List<Answer> witnesses(Collection<Answer> answers) {
+        return healthy(answers).stream().filter(answer -> !answer.isCursorDamaged()).toList();
     }
 
     static List<Answer> healthy(Collection<Answer> answers) {

@@ -127,6 +127,11 @@ final class CursorLog {
         return new CursorPosition((int) stored.getLong(0), stored.getLong(Long.BYTES));
     }
 
+    /** Whether later places than {@link #place()} may have been lost. */
+    synchronized boolean isDamaged() {
+        return isDamaged;
+    }
+
     synchronized CursorPosition place() {
         return stored.place();
     }

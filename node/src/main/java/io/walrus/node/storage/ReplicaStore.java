@@ -153,6 +153,11 @@ public final class ReplicaStore {
         return damage.isDamaged(segment);
     }
 
+    /** Whether the topic's cursor may be behind one that this node confirmed. May block. */
+    public boolean isCursorDamaged(StoredTopic topic) {
+        return cursors.apply(topic).isDamaged();
+    }
+
     /** The offsets that are known to be unreadable here, in order. */
     public List<Long> damagedOffsets(StoredSegment segment) {
         return damage.offsets(segment);

@@ -79,7 +79,8 @@ final class SegmentRecoveryTest {
                 count,
                 false,
                 CursorPosition.START,
-                Optional.of(List.of(offset)));
+                Optional.of(List.of(offset)),
+                false);
     }
 
     @Test
