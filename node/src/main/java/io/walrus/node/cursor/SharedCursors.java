@@ -119,7 +119,7 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     private Optional<TopicMetadata> known(StoredTopic topic) {
-        return metadata.view().topic(topic.name()).filter(found -> found.id() == topic.id());
+        return topic.knownIn(metadata.view());
     }
 
     private boolean ownsCursor(StoredTopic topic) {

@@ -30,8 +30,8 @@ final class GroupReporter {
     CompletionStage<GroupReport> report(GroupCoordinator coordinator) {
         GroupOfTopic group = coordinator.group();
         TopicMetadata topic =
-                view.topic(group.topic().name())
-                        .filter(known -> known.id() == group.topic().id())
+                group.topic()
+                        .knownIn(view)
                         .orElseThrow(
                                 () ->
                                         new RefusedException(

@@ -159,10 +159,7 @@ public final class Groups {
                             return new GroupCoordinator(
                                     group,
                                     store,
-                                    () ->
-                                            metadata.view()
-                                                    .topic(topic.name())
-                                                    .filter(known -> known.id() == topic.id()),
+                                    () -> topic.knownIn(metadata.view()),
                                     new CheckedEntries(node, metadata, topic),
                                     new NodeDeadLetters(node, metadata, topic.name()),
                                     clockMillis);

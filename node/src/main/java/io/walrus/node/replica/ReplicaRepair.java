@@ -136,11 +136,7 @@ final class ReplicaRepair {
             dropIfHeld(segment);
         } else if (failure != null || !outcome.isApplied()) {
             failed.add(segment);
-            work.failed(
-                    (failure == null
-                                    ? Refusals.of(outcome, "it is proposed again")
-                                    : Refusals.of(failure))
-                            .message());
+            work.failed(Refusals.ofProposal(outcome, failure).message());
             if (failed.size() % FAILURES_PER_PERIOD == 0) {
                 return;
             }

@@ -12,6 +12,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -63,9 +64,7 @@ public final class ReplicaRequests {
     void answer(PinnedCommand pinned, Consumer<Reply> answer) {
         Command.OnTopic request = pinned.request();
         Optional<TopicMetadata> topic =
-                metadata.view()
-                        .topic(request.topic())
-                        .filter(known -> known.id() == pinned.topicId());
+                new StoredTopic(request.topic(), pinned.topicId()).knownIn(metadata.view());
         if (topic.isEmpty()) {
             answer.accept(Reply.Err.unknownTopic(request.topic()));
         } else if (request instanceof Command.Fence fence) {

@@ -219,12 +219,7 @@ public final class Replication implements Replicas {
                             recovering.remove(stored);
                             if (isNeeded.getAsBoolean()) {
                                 unrecovered.add(topic.name());
-                                work.failed(
-                                        (failure == null
-                                                        ? Refusals.of(
-                                                                outcome, "it is proposed again")
-                                                        : Refusals.of(failure))
-                                                .message());
+                                work.failed(Refusals.ofProposal(outcome, failure).message());
                             }
                         });
     }

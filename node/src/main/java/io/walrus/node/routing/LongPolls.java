@@ -147,7 +147,7 @@ final class LongPolls {
             return done(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"));
         }
         Optional<TopicMetadata> known =
-                metadata.view().topic(wait.topic()).filter(topic -> topic.id() == topicId);
+                new StoredTopic(wait.topic(), topicId).knownIn(metadata.view());
         if (known.isEmpty()) {
             return done(Reply.Err.unknownTopic(wait.topic()));
         }

@@ -132,13 +132,9 @@ final class ReadHandlers {
             metadata.catchUp()
                     .thenAccept(
                             isUpToDate ->
-                                    metadata.view()
-                                            .topic(topic.name())
-                                            .filter(
-                                                    now ->
-                                                            now.id() == topic.id()
-                                                                    && !isUnsealed(
-                                                                            now, find.segment()))
+                                    StoredTopic.of(topic)
+                                            .knownIn(metadata.view())
+                                            .filter(now -> !isUnsealed(now, find.segment()))
                                             .ifPresentOrElse(
                                                     now -> find(now, find, request),
                                                     () -> request.answer().accept(unsealed(find))));

@@ -1,6 +1,5 @@
 package io.walrus.node.routing;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
@@ -134,10 +133,8 @@ final class RequestForwarder {
         metadata.catchUp()
                 .thenAccept(
                         isUpToDate -> {
-                            ClusterMetadata view = metadata.view();
                             Optional<TopicMetadata> topic =
-                                    view.topic(segment.topic().name())
-                                            .filter(known -> known.id() == segment.topic().id());
+                                    segment.topic().knownIn(metadata.view());
                             if (isUpToDate
                                     && topic.filter(
                                                     known ->

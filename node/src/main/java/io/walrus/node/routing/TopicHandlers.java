@@ -34,19 +34,17 @@ final class TopicHandlers {
 
     private void rollHere(TopicMetadata topic, RoutedRequest request) {
         StoredSegment segment = StoredSegment.of(topic, topic.lastSegment().number());
-        if (store.readableCount(segment) == 0 && store.isTopicEnd(segment, topic.epoch())) {
+        if (store.readableCount(segment) > 0) {
+            forwarder.answer(request, rollover.start(segment), done -> Reply.ok());
+        } else if (store.isTopicEnd(segment, topic.epoch())) {
             request.answer().accept(Reply.ok());
-            return;
-        }
-        if (store.readableCount(segment) == 0) {
+        } else {
             forwarder.answer(
                     request,
                     new Reply.Err(
                             ErrorCode.NO_LEADER,
                             "this node does not hold the lease of " + segment + "; try again"));
-            return;
         }
-        forwarder.answer(request, rollover.start(segment), done -> Reply.ok());
     }
 
     /** Takes effect when the owner of the shared cursor sees the change. */

@@ -7,6 +7,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** Turns failures into the errors that clients get. */
 public final class Refusals {
@@ -45,6 +46,13 @@ public final class Refusals {
             return new Reply.Err(code, refused.message());
         }
         return new Reply.Err(ErrorCode.UNKNOWN, "the cluster did not answer in time; " + ifUnknown);
+    }
+
+    /**
+     * Why background work that ends in a proposal has to be repeated: its failure, if it has one.
+     */
+    public static Reply.Err ofProposal(Outcome outcome, @Nullable Throwable failure) {
+        return failure == null ? of(outcome, "it is proposed again") : of(failure);
     }
 
     /** This node has no connection to a majority of the metadata. */

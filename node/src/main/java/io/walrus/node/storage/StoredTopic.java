@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import java.util.Optional;
 
 /**
  * A topic as the log engine keeps it apart: a topic that was deleted and one of the same name that
@@ -17,9 +18,14 @@ public record StoredTopic(String name, long id) {
         return new StoredTopic(topic.name(), topic.id());
     }
 
+    /** What the view says about this very topic; empty if another one has its name, or none. */
+    public Optional<TopicMetadata> knownIn(ClusterMetadata view) {
+        return view.topic(name).filter(known -> known.id() == id);
+    }
+
     /** Whether the view shows this very topic, and not a later one of the same name. */
     public boolean isIn(ClusterMetadata view) {
-        return view.topic(name).filter(known -> known.id() == id).isPresent();
+        return knownIn(view).isPresent();
     }
 
     /** Whether the topic was deleted. A view that is older than the topic cannot tell. */
