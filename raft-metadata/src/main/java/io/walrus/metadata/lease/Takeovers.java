@@ -194,9 +194,7 @@ public final class Takeovers {
      * A store was checked for a lease when it was replaced, and can never come back, so its open
      * segments move without waiting. Only a change of the members can lose a store.
      */
-    @SuppressWarnings(
-            "ReferenceEquality") // An unchanged map is the same object, which is cheaper to
-    // compare.
+    @SuppressWarnings("ReferenceEquality") // An unchanged map is the same object.
     private void takeOverFromLostStores(ClusterMetadata view, long nowNanos) {
         if (view.nodes() == nodesWithoutLoss) {
             return;

@@ -13,10 +13,10 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.FullDisk;
 import io.walrus.metadata.raft.storage.StateFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -113,7 +113,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
         Proposal proposal =
                 closure != null
                         ? closure.proposal()
-                        : codec.decodeProposal(bytesOf(entries.getData()));
+                        : codec.decodeProposal(FileLogStorage.bytesOf(entries.getData()));
         ClusterMetadata.Transition step = state.apply(proposal);
         hashLater(step.next());
         publish(state, step.next(), proposal.command());
@@ -224,11 +224,5 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             contacts.note(led);
         }
         leaderTerm = -1;
-    }
-
-    private static byte[] bytesOf(ByteBuffer data) {
-        byte[] bytes = new byte[data.remaining()];
-        data.duplicate().get(bytes);
-        return bytes;
     }
 }

@@ -1,12 +1,12 @@
 package io.walrus.metadata.raft.storage;
 
+import static io.walrus.metadata.raft.storage.DurableFile.force;
+
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -136,12 +136,6 @@ final class DirectoryReplacement {
             for (int i = paths.size() - 1; i >= 0; i--) {
                 Files.delete(paths.get(i));
             }
-        }
-    }
-
-    private static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

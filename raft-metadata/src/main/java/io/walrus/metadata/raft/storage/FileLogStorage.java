@@ -163,7 +163,12 @@ public final class FileLogStorage implements LogStorage {
 
     /** Returns the encoded proposal of a data entry. */
     public static byte[] dataOf(LogEntry entry) {
-        ByteBuffer data = entry.getData().duplicate();
+        return bytesOf(entry.getData());
+    }
+
+    /** Copies the data of an entry, and leaves its position as it is. */
+    public static byte[] bytesOf(ByteBuffer entryData) {
+        ByteBuffer data = entryData.duplicate();
         byte[] bytes = new byte[data.remaining()];
         data.get(bytes);
         return bytes;
