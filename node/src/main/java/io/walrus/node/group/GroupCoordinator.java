@@ -113,8 +113,21 @@ final class GroupCoordinator {
     /** Also for entries that timed out or became dead letters: the work is done. */
     private CompletionStage<Void> acknowledge(List<Receipt> receipts) {
         long now = clockMillis.getAsLong();
-        long[] places = receipts.stream().mapToLong(GroupCoordinator::placeOf).toArray();
+        long[] places = distinctPlaces(receipts);
         return store.with(state -> acknowledge(state, places, now));
+    }
+
+    /** Sorts, because a stream's {@code distinct} would box every place of every ACK. */
+    private static long[] distinctPlaces(List<Receipt> receipts) {
+        long[] places = receipts.stream().mapToLong(GroupCoordinator::placeOf).toArray();
+        Arrays.sort(places);
+        int count = 0;
+        for (long place : places) {
+            if (count == 0 || places[count - 1] != place) {
+                places[count++] = place;
+            }
+        }
+        return Arrays.copyOf(places, count);
     }
 
     private CompletionStage<Void> acknowledge(GroupState state, long[] places, long now) {
