@@ -17,6 +17,7 @@ final class ModuleMap {
             wal.format              :
             wal.disk                :
             wal.thread              :
+            wal.time                :
             wal                     :
             wal.uring               : wal wal.disk wal.thread
             wal.health              : wal wal.disk wal.format
@@ -53,7 +54,7 @@ final class ModuleMap {
             node.console            : node.observe protocol
             node.options            : text
             node.access             : protocol text
-            node.task               :
+            node.task               : wal.time
             node.tls                : text
             node.storage            : node.task wal metadata metadata.lease
             node.peer               : node.task text protocol client metadata
