@@ -134,13 +134,12 @@ final class GroupCoordinator {
         long[] withLetter =
                 Arrays.stream(places)
                         .filter(place -> state.mayBeDead(place) || state.mayBeDying(place, now))
-                        .distinct()
                         .toArray();
         CompletionStage<Void> stored =
                 store.change(
                         Kind.ACKNOWLEDGE,
                         state.isByKey() ? now : 0,
-                        Arrays.stream(places).filter(state::mayBeDone).distinct().toArray());
+                        Arrays.stream(places).filter(state::mayBeDone).toArray());
         if (withLetter.length == 0) {
             return stored;
         }
