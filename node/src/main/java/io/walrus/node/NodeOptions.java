@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import static io.walrus.node.options.NodeOption.CLIENT_PORT;
 import static io.walrus.node.options.NodeOption.HTTP_PORT;
+import static io.walrus.node.options.NodeOption.MEMORY_BYTES_MAX;
 import static io.walrus.node.options.NodeOption.MONITOR_MILLIS;
 import static io.walrus.node.options.NodeOption.NODE_ID;
 import static io.walrus.node.options.NodeOption.RAFT_PORT;
@@ -16,11 +17,13 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import io.netty.util.internal.PlatformDependent;
 import io.walrus.metadata.ReadRule;
 import io.walrus.node.console.ConsoleOptions;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
 import io.walrus.node.protocol.ProtocolOptions;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.text.TimeSpan;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
@@ -85,6 +88,8 @@ import java.util.Map;
  * @param replicas how many nodes have each segment, in a cluster that this node founds
  * @param storage how the log reads and writes its files: {@code mapped}, {@code channel}, {@code
  *     io-uring} or {@code auto}
+ * @param memoryBytesMax memory for the requests, replies and read-ahead of all connections
+ *     together; 0: a third of the heap, but no more than half of the direct memory
  */
 public record NodeOptions(
         int nodeId,
@@ -124,10 +129,13 @@ public record NodeOptions(
         String tlsCa,
         String tokensFile,
         int replicas,
-        String storage) {
+        String storage,
+        long memoryBytesMax) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+
+    private static final long MEMORY_BYTES_MIN = 4 << 20;
 
     /** As a port: nobody connects; this process uses {@link WalrusNode#client}. */
     public static final int NO_PORT = -1;
@@ -157,6 +165,12 @@ public record NodeOptions(
         TOPICS_MAX.check(topicsMax);
         MONITOR_MILLIS.check(monitorMillis);
         REPLICAS.check(replicas);
+        MEMORY_BYTES_MAX.check(memoryBytesMax);
+        if (0 < memoryBytesMax && memoryBytesMax < MEMORY_BYTES_MIN) {
+            throw new IllegalArgumentException(
+                    "memory budget: expected 0 (derived from the heap) or at least 4 MiB, got "
+                            + memoryBytesMax);
+        }
         RPC_TIMEOUT_MILLIS.check(rpcTimeoutMillis);
         Advertised.parse("raft advertise host", raftAdvertiseHost, false);
         Advertised.parse("client advertise address", clientAdvertise, true);
@@ -181,6 +195,88 @@ public record NodeOptions(
                     "tokens: expected a cluster secret beside them (WALRUS_CLUSTER_SECRET), or a"
                             + " client could pass for another node; got none");
         }
+    }
+
+    /** Options of a node that derives its memory budget from the heap. */
+    public NodeOptions(
+            int nodeId,
+            String dataDir,
+            String instanceKey,
+            String clientHost,
+            int clientPort,
+            String raftHost,
+            int raftPort,
+            String raftAdvertiseHost,
+            String clientAdvertise,
+            List<String> join,
+            String clusterSecret,
+            boolean allowInsecure,
+            String fsync,
+            String reads,
+            long segmentEntriesMax,
+            long segmentBytesMax,
+            long monitorMillis,
+            long rpcTimeoutMillis,
+            int frameBytesMax,
+            int connectionsMax,
+            int topicsMax,
+            int inFlightRequestsMax,
+            int inFlightBytesMax,
+            long idleMillis,
+            long frameMillis,
+            long slowReaderMillis,
+            int storageWorkers,
+            String httpHost,
+            int httpPort,
+            int httpConnectionsMax,
+            long httpRequestMillis,
+            boolean httpTls,
+            String tlsCert,
+            String tlsKey,
+            String tlsCa,
+            String tokensFile,
+            int replicas,
+            String storage) {
+        this(
+                nodeId,
+                dataDir,
+                instanceKey,
+                clientHost,
+                clientPort,
+                raftHost,
+                raftPort,
+                raftAdvertiseHost,
+                clientAdvertise,
+                join,
+                clusterSecret,
+                allowInsecure,
+                fsync,
+                reads,
+                segmentEntriesMax,
+                segmentBytesMax,
+                monitorMillis,
+                rpcTimeoutMillis,
+                frameBytesMax,
+                connectionsMax,
+                topicsMax,
+                inFlightRequestsMax,
+                inFlightBytesMax,
+                idleMillis,
+                frameMillis,
+                slowReaderMillis,
+                storageWorkers,
+                httpHost,
+                httpPort,
+                httpConnectionsMax,
+                httpRequestMillis,
+                httpTls,
+                tlsCert,
+                tlsKey,
+                tlsCa,
+                tokensFile,
+                replicas,
+                storage,
+                (long) MEMORY_BYTES_MAX.byDefault());
     }
 
     /** Options of a node that founds a cluster with the default number of replicas. */
@@ -331,6 +427,14 @@ public record NodeOptions(
     }
 
     @JsonIgnore
+    long memoryBytes() {
+        return memoryBytesMax > 0
+                ? memoryBytesMax
+                : NodeMemory.limitFor(
+                        Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+    }
+
+    @JsonIgnore
     ConsoleOptions console() {
         return new ConsoleOptions(httpHost, httpPort, httpConnectionsMax, httpRequestMillis);
     }
@@ -438,6 +542,7 @@ public record NodeOptions(
         public String tokensFile;
         public int replicas;
         public String storage;
+        public long memoryBytesMax;
 
         static Draft of(NodeOptions from) {
             return JSON.convertValue(from, Draft.class);

@@ -30,6 +30,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Verb;
 import io.walrus.text.HostPort;
@@ -66,6 +67,7 @@ final class NodeWiring {
     private final LongSupplier clockNanos;
     private final WriteGate leasedWrites;
     private final NodeFolders folders;
+    private final NodeMemory memory;
     private final Deque<String> deployments = new ArrayDeque<>();
     private final Deque<String> listenerDeployments = new ArrayDeque<>();
     private final Promise<ProtocolVerticle.Services> services = Promise.promise();
@@ -103,6 +105,7 @@ final class NodeWiring {
                         () -> metadata.view(),
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
+        this.memory = new NodeMemory(options.memoryBytes(), options.frameBytesMax());
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
@@ -413,7 +416,8 @@ final class NodeWiring {
                         leasedWrites,
                         routing,
                         metadata::liveNodes,
-                        scheduler);
+                        scheduler,
+                        memory);
         membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
         membership.left().onSuccess(left::tryComplete);
         return deploy(
@@ -534,6 +538,10 @@ final class NodeWiring {
 
     int httpPort() {
         return console.port();
+    }
+
+    NodeMemory memory() {
+        return memory;
     }
 
     ConnectionCounts clientConnections() {

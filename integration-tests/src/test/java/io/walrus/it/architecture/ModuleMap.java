@@ -65,13 +65,13 @@ final class ModuleMap {
             node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
             node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.protocol           : node.access node.routing node.append node.storage node.observe node.peer metadata protocol
+            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
             node.logging            :
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node                    : node.task node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
-            node.command            : node node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
+            node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client
             """;

@@ -11,6 +11,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -148,7 +149,15 @@ final class Node {
                         ReadRule.AT_MOST_ONCE);
         plane =
                 new DataPlane(
-                        member.holder, member, store, peers, gate, options, member::live, process);
+                        member.holder,
+                        member,
+                        store,
+                        peers,
+                        gate,
+                        options,
+                        member::live,
+                        process,
+                        new NodeMemory(256 << 20, 1 << 20));
         Maintenance maintenance = plane.maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();

@@ -233,6 +233,18 @@ public enum NodeOption {
                     16 << 20,
                     "Unanswered bytes of a connection; beyond it the node stops reading from the"
                             + " connection")),
+    MEMORY_BYTES_MAX(
+            row(
+                            "memoryBytesMax",
+                            Kind.BYTES,
+                            0L,
+                            "Memory for the requests, replies and read-ahead of all connections together")
+                    .unset("a third of the heap")
+                    .range(
+                            "memory budget",
+                            0,
+                            Long.MAX_VALUE,
+                            "0 (derived from the heap) or more")),
     IDLE_MILLIS(
             row(
                     "idleMillis",

@@ -25,6 +25,7 @@ import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import java.util.List;
@@ -44,6 +45,7 @@ public final class DataPlane {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final Stalls stalls;
+    private final NodeMemory memory;
     private final Replication replication;
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
@@ -65,7 +67,9 @@ public final class DataPlane {
             WriteGate gate,
             RoutingOptions options,
             Supplier<Set<Integer>> liveNodes,
-            Scheduler scheduler) {
+            Scheduler scheduler,
+            NodeMemory memory) {
+        this.memory = memory;
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
@@ -150,6 +154,11 @@ public final class DataPlane {
 
     public Router router() {
         return router;
+    }
+
+    /** The memory budget of the node. */
+    public NodeMemory memory() {
+        return memory;
     }
 
     public Maintenance maintenance() {

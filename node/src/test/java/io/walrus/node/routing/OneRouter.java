@@ -13,6 +13,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.file.Path;
@@ -52,7 +53,8 @@ final class OneRouter implements AutoCloseable {
                                         .isPresent(),
                         new RoutingOptions(rpcMillis, 100, 10_000, 1_000, ReadRule.AT_MOST_ONCE),
                         () -> metadata.view().nodes().keySet(),
-                        withClock(clockNanos));
+                        withClock(clockNanos),
+                        new NodeMemory(256 << 20, 1 << 20));
         router = plane.router();
         maintenance = plane.maintenance();
     }

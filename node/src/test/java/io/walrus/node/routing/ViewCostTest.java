@@ -17,6 +17,7 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -95,7 +96,8 @@ class ViewCostTest {
                 (segment, epoch) -> true,
                 new RoutingOptions(1_000, 100, 10_000, 1_000_000, ReadRule.AT_MOST_ONCE),
                 () -> Set.of(1, 2),
-                new SystemScheduler("test-timer"));
+                new SystemScheduler("test-timer"),
+                new NodeMemory(256 << 20, 1 << 20));
     }
 
     private static double tickMicros(Maintenance maintenance) {

@@ -1,0 +1,80 @@
+package io.walrus.node.task;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory that a node spends on requests, replies and read-ahead, across all its connections.
+ *
+ * <p>Each {@link Use} has a fixed share. Work that holds memory of one use only ever waits for
+ * memory of a later use, so there is no deadlock, and readers that stall cannot take the memory
+ * that appends or other nodes need. Thread-safe.
+ */
+public final class NodeMemory {
+
+    /** What memory is spent on, with its share in sixteenths. */
+    public enum Use {
+        /** Bytes that were read from a socket and wait for memory to be parsed in. */
+        UNPARSED(3),
+        /** Requests of connections that have little in flight; large ones cannot block these. */
+        SMALL_REQUESTS(1),
+        /** All other requests of clients, from their first bytes until they are answered. */
+        REQUESTS(4),
+        /** Replies to clients, from before their entries are read until they are sent. */
+        REPLIES(4),
+        /** Entries that groups have read before a worker asked for them. */
+        READ_AHEAD(2),
+        /** Requests of other nodes, and the replies to them. */
+        PEERS(1),
+        /** Entries that were sent to other replicas and are not confirmed yet. */
+        REPLICATION(1);
+
+        private final int sixteenths;
+
+        Use(int sixteenths) {
+            this.sixteenths = sixteenths;
+        }
+    }
+
+    private final Map<Use, MemoryBudget> budgets = new EnumMap<>(Use.class);
+    private final AtomicLong entryBytesMax;
+
+    /**
+     * @param limitBytes the sum of all shares
+     * @param frameBytesMax the longest request, which limits the size of an entry
+     */
+    public NodeMemory(long limitBytes, int frameBytesMax) {
+        for (Use use : Use.values()) {
+            budgets.put(use, new MemoryBudget(limitBytes / 16 * use.sixteenths));
+        }
+        // A high frame limit alone must not make the node serve one read at a time.
+        entryBytesMax =
+                new AtomicLong(Math.min(frameBytesMax, budget(Use.REPLIES).limitBytes() / 16));
+    }
+
+    /**
+     * The limit for a JVM: a third of its heap, but no more than half of its direct memory, through
+     * which everything is sent.
+     */
+    public static long limitFor(long heapBytesMax, long directBytesMax) {
+        return Math.min(heapBytesMax / 3, directBytesMax / 2);
+    }
+
+    public MemoryBudget budget(Use use) {
+        return Objects.requireNonNull(budgets.get(use));
+    }
+
+    /** The size to expect of an entry that has not been read yet. */
+    public long entryBytesMax() {
+        return entryBytesMax.get();
+    }
+
+    /** Raises {@link #entryBytesMax} if the node has stored or read a larger entry. */
+    public void noteEntry(long bytes) {
+        if (bytes > entryBytesMax.get()) {
+            entryBytesMax.accumulateAndGet(bytes, Math::max);
+        }
+    }
+}
