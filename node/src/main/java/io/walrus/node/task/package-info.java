@@ -1,6 +1,7 @@
 /**
  * Time and background work for the data plane. A node gets its clocks and timers from one {@link
  * io.walrus.node.task.Scheduler}, so that a simulation can replace them. Retries, work that must
- * not overlap, and the reporting of work that is stuck are each implemented once, here. So is the memory budget of a node.
+ * not overlap, and the reporting of work that is stuck are each implemented once, here. So is the
+ * memory budget of a node.
  */
 package io.walrus.node.task;
