@@ -3,6 +3,7 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.DeadLetter;
 import io.walrus.client.TakeOptions;
@@ -69,11 +70,17 @@ class GroupRedriveTest {
         assertThat(textOf(take(3))).containsExactly("a", "b", "c");
     }
 
+    /** Earlier releases wrote such letters for entries that retention had removed. */
     @Test
     void letterWithoutThePayloadIsNotSentBack() {
-        List<TakenEntry> taken = take(3);
-        removeFirstSegment("entries=1");
-        bury(taken);
+        bury(take(1));
+        String letter =
+                NodeFixture.await(node.node().client().peek("dead")).orElseThrow().toString();
+        String empty =
+                letter.replace("refused", "no node has the entry any more; refused")
+                        .replace("\na", "\n");
+        ok("DELETE dead", "REGISTER dead");
+        NodeFixture.await(node.node().client().appendBatch("dead", List.of(Buffer.buffer(empty))));
 
         assertThat(redrive()).isZero();
     }

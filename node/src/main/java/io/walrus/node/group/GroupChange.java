@@ -6,8 +6,8 @@ import java.util.Arrays;
  * One change of a group's state, as it is stored.
  *
  * @param dueMillis when the entries come again, or if they are gone, those that waited for them; by
- *     the coordinator's wall clock, and 0 where that has no meaning. {@code SKIP} and {@code
- *     EXEMPT} have a count here
+ *     the coordinator's {@link GroupClock}, and 0 where that has no meaning. {@code SKIP} and
+ *     {@code EXEMPT} have a count here
  * @param places packed as {@link PackedPlace} does
  * @param keys of new entries, as {@link EntryKey} has them; empty if none has one
  */
@@ -17,6 +17,21 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
 
     GroupChange(Kind kind, long dueMillis, long[] places) {
         this(kind, dueMillis, places, NO_KEYS);
+    }
+
+    /** Records the coordinator's time. Earlier releases ignore a change without places. */
+    static GroupChange timeMark(long nowMillis) {
+        return new GroupChange(Kind.EXTEND, nowMillis, new long[0]);
+    }
+
+    /** Records the packed place that was requested when the group was created, in the same way. */
+    static GroupChange start(long place) {
+        return new GroupChange(Kind.SKIP, place, new long[0]);
+    }
+
+    /** Whether {@link #dueMillis} may lie in the future. */
+    boolean setsDeadline() {
+        return kind == Kind.TAKE || kind == Kind.GIVE_BACK || kind == Kind.EXTEND;
     }
 
     int key(int index) {

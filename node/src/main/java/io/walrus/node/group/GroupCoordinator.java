@@ -1,7 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -12,11 +12,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -29,38 +26,41 @@ import java.util.function.Supplier;
  */
 final class GroupCoordinator {
 
-    /** Looked at in one tick. */
-    private static final int EXHAUSTED_MAX = 1_000;
-
     private final GroupOfTopic group;
     private final StoredState store;
-    private final Supplier<Optional<TopicMetadata>> topic;
-    private final LongSupplier clockMillis;
-    private final ReadAhead ahead;
+    private final Supplier<ClusterMetadata> view;
+    private final GroupClock clock;
+    private final MissedEntries missed;
     private final DeadLetterWriter letters;
     private final TakeQueue takes;
     private final Redrive redrive;
 
-    /**
-     * @param topic the one whose entries are shared, as the view has it
-     * @param clockMillis a wall clock
-     */
     GroupCoordinator(
             GroupOfTopic group,
             StoredState store,
-            Supplier<Optional<TopicMetadata>> topic,
+            Supplier<ClusterMetadata> view,
             EntrySource entries,
             DeadLetters deadLetters,
-            LongSupplier clockMillis) {
+            GroupMemory memory,
+            GroupClock clock) {
         this.group = group;
         this.store = store;
-        this.topic = topic;
-        this.clockMillis = clockMillis;
-        this.ahead = new ReadAhead(entries, () -> store.with(GroupState::isByKey));
-        var places = new PendingReader(store, entries, deadLetters);
-        this.letters = new DeadLetterWriter(group, store, places, deadLetters, clockMillis);
-        this.takes = new TakeQueue(store, places, topic, ahead, letters, clockMillis);
-        this.redrive = new Redrive(group, store, deadLetters, clockMillis);
+        this.view = view;
+        this.clock = clock;
+        this.missed = new MissedEntries(store, group.topic(), view, clock::millis);
+        var ahead = new ReadAhead(store, entries, memory);
+        var reader = new PendingReader(store, entries, deadLetters);
+        this.letters =
+                new DeadLetterWriter(
+                        group,
+                        store,
+                        reader,
+                        missed,
+                        deadLetters,
+                        memory.letterBatches(),
+                        clock::millis);
+        this.takes = new TakeQueue(store, reader, missed, ahead, letters, clock);
+        this.redrive = new Redrive(group, store, deadLetters, memory.redriveReads(), clock::millis);
     }
 
     GroupOfTopic group() {
@@ -102,17 +102,21 @@ final class GroupCoordinator {
 
     private CompletionStage<Void> set(GroupCommand.OfSettings set) {
         GroupCommand.Set asked = set.settings();
-        // A new group has not missed what retention removed before.
-        long beginning = topic.get().map(known -> PackedPlace.of(known.beginning())).orElse(0L);
+        long beginning =
+                group.topic()
+                        .knownIn(view.get())
+                        .map(known -> PackedPlace.of(known.beginning()))
+                        .orElse(0L);
         return store.set(
                 new GroupSettings(asked.maxDeliveries(), asked.deadLetters()),
-                Math.max(beginning, PackedPlace.of(asked.segment(), asked.offset())),
+                PackedPlace.of(asked.segment(), asked.offset()),
+                beginning,
                 set instanceof GroupCommand.SetByKey);
     }
 
     /** Also for entries that timed out or became dead letters: the work is done. */
     private CompletionStage<Void> acknowledge(List<Receipt> receipts) {
-        long now = clockMillis.getAsLong();
+        long now = clock.millis();
         long[] places = distinctPlaces(receipts);
         return store.with(state -> acknowledge(state, places, now));
     }
@@ -160,7 +164,7 @@ final class GroupCoordinator {
 
     /** Completes with the receipts of entries that the worker did not have any more. */
     private CompletionStage<List<Receipt>> extend(List<Receipt> receipts, int holdMillis) {
-        long due = clockMillis.getAsLong() + holdMillis;
+        long due = clock.millis() + holdMillis;
         var late = new ArrayList<Receipt>();
         return store.with(state -> store.change(Kind.EXTEND, due, held(state, receipts, late)))
                 .thenApply(stored -> late);
@@ -168,7 +172,7 @@ final class GroupCoordinator {
 
     /** Likewise. What was delivered often enough becomes a dead letter at once. */
     private CompletionStage<List<Receipt>> giveBack(List<Receipt> receipts, int delayMillis) {
-        long due = clockMillis.getAsLong() + delayMillis;
+        long due = clock.millis() + delayMillis;
         var late = new ArrayList<Receipt>();
         var exhausted = new HashMap<Long, String>();
         var claim = new long[1];
@@ -179,8 +183,9 @@ final class GroupCoordinator {
                             long[] given = held(state, notReturned(state, receipts), late);
                             store.change(Kind.EXEMPT, 1, unhandled(state, receipts));
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
+                            missed.skipReturned(state, given);
                             for (long place : given) {
-                                if (state.isExhausted(place)) {
+                                if (state.pending().contains(place) && state.isExhausted(place)) {
                                     state.claim(place, claim[0]);
                                     exhausted.put(place, "");
                                 }
@@ -230,31 +235,21 @@ final class GroupCoordinator {
     }
 
     GroupCounts counts() {
-        long now = clockMillis.getAsLong();
+        missed.skipPending();
+        long now = clock.millis();
         return store.with(state -> state.counts(now));
     }
 
-    /** Moves entries to the dead letters that no worker would ask for; call it periodically. */
+    /** Does the work that no request triggers; call it periodically. */
     void tick() {
-        if (!store.isCreated() || store.log().isBroken()) {
-            return;
+        if (store.isCreated() && !store.log().isBroken()) {
+            missed.skipPending();
+            letters.buryExpired();
+            store.markTime();
         }
-        long now = clockMillis.getAsLong();
-        var exhausted = new ArrayList<Long>();
-        long claim =
-                store.with(
-                        state -> {
-                            long number = state.newClaim();
-                            for (long place : state.claimExhausted(now, EXHAUSTED_MAX, number)) {
-                                exhausted.add(place);
-                            }
-                            return number;
-                        });
-        letters.bury(exhausted, claim, Map.of());
     }
 
-    /** Frees what a group without workers does not need; call it rarely. */
-    void rest() {
-        ahead.clear();
+    GroupClock clock() {
+        return clock;
     }
 }

@@ -19,9 +19,6 @@ import java.util.concurrent.CompletionStage;
  */
 final class GroupLoader {
 
-    private static final int RECORDS_MAX = 2_000;
-    private static final int BYTES_MAX = 4 << 20;
-
     private final ClusterMetadata view;
     private final GroupOfTopic group;
     private final TopicMetadata topic;
@@ -92,7 +89,8 @@ final class GroupLoader {
         if (from.offset() >= count) {
             return CompletableFuture.completedStage(null);
         }
-        return records.read(from, (int) Math.min(RECORDS_MAX, count - from.offset()), BYTES_MAX)
+        int wanted = (int) Math.min(EntrySource.ENTRIES_MAX, count - from.offset());
+        return records.read(from, wanted, EntrySource.BYTES_MAX)
                 .thenCompose(
                         found -> {
                             if (!found.from().equals(from) || found.entries().isEmpty()) {

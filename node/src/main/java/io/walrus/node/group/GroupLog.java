@@ -64,6 +64,20 @@ final class GroupLog {
         return last;
     }
 
+    /**
+     * Writes a record that nothing builds on, unless other records are waiting. Its failure does
+     * not break the log, so an idle group stays as it is when the disk is full.
+     */
+    void offer(Buffer record) {
+        synchronized (this) {
+            if (broken != null || !last.isDone()) {
+                return;
+            }
+            bytes += record.length();
+        }
+        segment.append(List.of(record));
+    }
+
     /** Completes when all that was added so far is stored. */
     synchronized CompletionStage<Void> stored() {
         return broken == null ? last : CompletableFuture.failedFuture(broken);

@@ -17,7 +17,8 @@ import java.util.List;
  *                listed, unless buried is 0. Without that, trailing zeros of the two before it are left out
  *  2  pending    count, and for each: place - the one before, due - the one before, deliveries and who has it;
  *                in order by key also the key
- *  3  change     kind, due, count, and for each: place - the one before; then the keys, if there are any
+ *  3  change     kind, due, count, and for each: place - the one before; then the keys, if there are any.
+ *                With a count of 0, due is the coordinator's time (EXTEND) or the group's start (SKIP)
  *  4  settings   maxDeliveries, deadLetters
  *  5  letters    topic, its id, where the next redrive starts; then for each: place of the entry, place of its letter
  * </pre>
@@ -35,7 +36,7 @@ final class GroupRecords {
     static final int LETTERS = 5;
 
     /** Of {@link #PENDING} in one record, which has 230 KB at most then. */
-    private static final int PENDING_MAX = 8_000;
+    static final int PENDING_MAX = 8_000;
 
     private GroupRecords() {}
 
@@ -138,6 +139,8 @@ final class GroupRecords {
 
     private static List<Buffer> further(GroupState state) {
         var records = new ArrayList<Buffer>();
+        state.markedMillis().ifPresent(time -> records.add(of(GroupChange.timeMark(time))));
+        state.start().ifPresent(place -> records.add(of(GroupChange.start(place))));
         if (state.missed() > 0) {
             records.add(of(GroupChange.Kind.SKIP, state.missed(), state.next()));
         }

@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Reply;
+import java.util.OptionalLong;
 
 /**
  * How a group stands.
@@ -12,7 +13,7 @@ import io.walrus.protocol.Reply;
  * @param overdue entries whose worker's time is up
  * @param redelivered entries not done that were delivered more than once
  * @param deadLetters entries that became dead letters and were neither sent back nor acknowledged
- * @param missed entries that retention removed before a worker took them
+ * @param missed entries that were removed by retention, or lost, before a worker finished them
  * @param oldestMillis the age of the oldest entry that is not done; 0 if there is none
  * @param segment with {@code offset} the place of the first entry that is not done
  * @param byKey whether an entry comes after those before it with the same key
@@ -34,10 +35,18 @@ public record GroupReport(
         String deadLetterTopic,
         boolean byKey) {
 
-    /** As GROUP answers it. */
-    Reply toReply(GroupOfTopic ids) {
-        return new Reply.Json(
-                toJson().put("topic_id", ids.topic().id()).put("group_id", ids.id()).encode());
+    /**
+     * The reply to GROUP.
+     *
+     * @param start the packed place that was requested when the group was created, if it is known
+     */
+    Reply toReply(GroupOfTopic ids, OptionalLong start) {
+        JsonObject json = toJson().put("topic_id", ids.topic().id()).put("group_id", ids.id());
+        start.ifPresent(
+                place ->
+                        json.put("start_segment", PackedPlace.segment(place))
+                                .put("start_offset", PackedPlace.offset(place)));
+        return new Reply.Json(json.encode());
     }
 
     private JsonObject toJson() {

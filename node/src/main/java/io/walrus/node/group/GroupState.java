@@ -1,8 +1,12 @@
 package io.walrus.node.group;
 
-import java.util.Arrays;
+import io.walrus.protocol.GroupCommand;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * What a group knows about the entries of its topic. No I/O, no clock, no threads.
@@ -42,6 +46,8 @@ final class GroupState {
     private long redriven;
     private long missed;
     private long lastClaim = CLAIMS;
+    private OptionalLong markedMillis = OptionalLong.empty();
+    private OptionalLong start = OptionalLong.empty();
 
     /**
      * A group that begins.
@@ -69,6 +75,13 @@ final class GroupState {
     }
 
     void apply(GroupChange change) {
+        if (change.places().length == 0 && change.kind() == GroupChange.Kind.EXTEND) {
+            markedMillis =
+                    OptionalLong.of(
+                            Math.max(change.dueMillis(), markedMillis.orElse(Long.MIN_VALUE)));
+        } else if (change.places().length == 0 && change.kind() == GroupChange.Kind.SKIP) {
+            start = OptionalLong.of(change.dueMillis());
+        }
         for (int i = 0; i < change.places().length; i++) {
             apply(change.kind(), change.dueMillis(), change.places()[i], change.key(i));
         }
@@ -133,6 +146,28 @@ final class GroupState {
         settings = changed;
     }
 
+    /**
+     * Converts the deadlines to another clock, so that each keeps the time that it had left.
+     *
+     * @param oldMillis the present on the clock that set the deadlines
+     * @param newMillis the present on the new clock
+     */
+    void changeClock(long oldMillis, long newMillis) {
+        // An earlier release may have stored a deadline while its clock was far ahead.
+        pending.mapDues(due -> newMillis + Math.min(due - oldMillis, GroupCommand.HOLD_MILLIS_MAX));
+        markedMillis = OptionalLong.of(newMillis);
+    }
+
+    /** The latest recorded time of the coordinator; empty if that ran an earlier release. */
+    OptionalLong markedMillis() {
+        return markedMillis;
+    }
+
+    /** The packed place requested at creation; empty if an earlier release has had the state. */
+    OptionalLong start() {
+        return start;
+    }
+
     GroupSettings settings() {
         return settings;
     }
@@ -142,7 +177,7 @@ final class GroupState {
         return next;
     }
 
-    /** Entries before {@link #next} that retention removed before a worker took them. */
+    /** Entries before {@link #next} that were removed or lost before a worker finished them. */
     long missed() {
         return missed;
     }
@@ -204,36 +239,34 @@ final class GroupState {
         return ++lastClaim;
     }
 
-    /** Claims the entries that are due, first those that are so for longest. */
-    long[] claimDue(long nowMillis, int countMax, long claim) {
-        var due = new long[Math.min(countMax, pending.size())];
-        int count = 0;
-        while (count < due.length && pending.firstDueMillis() <= nowMillis) {
-            due[count++] = pending.first();
-            pending.setDue(pending.first(), claim);
-        }
-        return Arrays.copyOf(due, count);
+    /** Whether a due time is in fact a claim. */
+    static boolean isClaim(long dueMillis) {
+        return dueMillis > CLAIMS && dueMillis != PendingEntries.BLOCKED;
     }
 
-    /**
-     * Claims those of the first entries that are due which were delivered as often as they may be.
-     */
-    long[] claimExhausted(long nowMillis, int countMax, long claim) {
-        int looked = settings.maxDeliveries() == 0 ? 0 : Math.min(countMax, pending.size());
-        var dues = new long[looked];
-        var seen = new long[dues.length];
-        int count = 0;
-        while (count < seen.length && pending.firstDueMillis() <= nowMillis) {
-            seen[count] = pending.first();
-            dues[count++] = pending.firstDueMillis();
+    /** Claims entries that are due. Returns when each became due, the earliest first. */
+    Map<Long, Long> claimDue(long nowMillis, int countMax, long claim) {
+        var due = new LinkedHashMap<Long, Long>();
+        while (due.size() < countMax && pending.firstDueMillis() <= nowMillis) {
+            due.put(pending.first(), pending.firstDueMillis());
             pending.setDue(pending.first(), claim);
         }
-        for (int i = 0; i < count; i++) {
-            if (!isExhausted(seen[i])) {
-                pending.setDue(seen[i], dues[i]);
-            }
-        }
-        return Arrays.stream(seen, 0, count).filter(this::isExhausted).toArray();
+        return due;
+    }
+
+    /** Claims the entries among the first due ones that have used up their deliveries. */
+    List<Long> claimExhausted(long nowMillis, int countMax, long claim) {
+        var exhausted = new ArrayList<Long>();
+        claimDue(nowMillis, settings.maxDeliveries() == 0 ? 0 : countMax, claim)
+                .forEach(
+                        (place, due) -> {
+                            if (isExhausted(place)) {
+                                exhausted.add(place);
+                            } else {
+                                pending.setDue(place, due);
+                            }
+                        });
+        return exhausted;
     }
 
     /** Claims a pending entry, due or not. */

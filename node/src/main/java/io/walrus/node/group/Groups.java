@@ -20,6 +20,7 @@ import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
@@ -82,17 +83,27 @@ public final class Groups {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final Node node;
+    private final Scheduler scheduler;
     private final LongSupplier clockMillis;
+    private final GroupMemory memory;
     private final Map<StoredTopic, Term> terms = new ConcurrentHashMap<>();
     private final Map<StoredTopic, FailureLog> failedLoads = new ConcurrentHashMap<>();
 
     /**
-     * @param clockMillis a wall clock
+     * @param clockMillis a wall clock, which may step in either direction
      */
-    public Groups(LeaseHolder self, MetadataService metadata, Node node, LongSupplier clockMillis) {
+    public Groups(
+            LeaseHolder self,
+            MetadataService metadata,
+            Node node,
+            GroupMemory memory,
+            Scheduler scheduler,
+            LongSupplier clockMillis) {
         this.self = self;
         this.metadata = metadata;
         this.node = node;
+        this.memory = memory;
+        this.scheduler = scheduler;
         this.clockMillis = clockMillis;
     }
 
@@ -133,37 +144,77 @@ public final class Groups {
     private CompletionStage<GroupCoordinator> load(TopicMetadata own, StoredTopic topic) {
         var group =
                 new GroupOfTopic(topic, GroupTopic.of(own.name()).orElseThrow().group(), own.id());
-        var segment = StoredSegment.of(own, own.lastSegment().number());
+        var records = new CheckedEntries(node, metadata, StoredTopic.of(own));
         var loader =
                 new GroupLoader(
                         metadata.view(),
                         group,
                         own,
-                        new CheckedEntries(node, metadata, StoredTopic.of(own)));
+                        (from, count, bytes) ->
+                                memory.stateReads().run(() -> records.read(from, count, bytes)));
         return loader.load()
                 .whenComplete((state, failure) -> logLoad(own, group, failure))
+                .thenCompose(
+                        state ->
+                                state.isEmpty()
+                                        ? CompletableFuture.completedStage(
+                                                start(
+                                                        own,
+                                                        group,
+                                                        null,
+                                                        new GroupClock(scheduler, clockMillis)))
+                                        : resume(own, group, state.get(), loader.source()));
+    }
+
+    private CompletionStage<GroupCoordinator> resume(
+            TopicMetadata own, GroupOfTopic group, GroupState state, int source) {
+        return timeOf(state, own, source)
                 .thenApply(
-                        state -> {
-                            var log = new GroupLog(records -> append(segment, records));
-                            var store =
-                                    new StoredState(
-                                            log,
-                                            state.orElse(null),
-                                            () ->
-                                                    node.leads(segment)
-                                                            && topic.isIn(metadata.view()));
-                            log.flush();
-                            if (state.isPresent()) {
-                                removeBefore(own, loader.source());
-                            }
-                            return new GroupCoordinator(
-                                    group,
-                                    store,
-                                    () -> topic.knownIn(metadata.view()),
-                                    new CheckedEntries(node, metadata, topic),
-                                    new NodeDeadLetters(node, metadata, topic.name()),
-                                    clockMillis);
+                        time -> {
+                            var clock = new GroupClock(scheduler, clockMillis);
+                            state.changeClock(time, clock.millis());
+                            GroupCoordinator coordinator = start(own, group, state, clock);
+                            removeBefore(own, source);
+                            return coordinator;
                         });
+    }
+
+    /**
+     * The time at which the deadlines of a loaded state resume. They pause while a group has no
+     * coordinator, because a long pause cannot be distinguished from a clock that is ahead.
+     *
+     * <p>An earlier release writes no time marks, and may have been idle for long. Its deadlines
+     * are compared with the wall clock, unless that is behind the time of its last record.
+     */
+    private CompletionStage<Long> timeOf(GroupState state, TopicMetadata own, int source) {
+        if (state.markedMillis().isPresent()) {
+            return CompletableFuture.completedStage(state.markedMillis().getAsLong());
+        }
+        long count = own.segment(source).orElseThrow().count().orElseThrow();
+        return node.timeOf(new SegmentId(own.name(), source), count - 1)
+                .exceptionally(unknown -> Long.MIN_VALUE)
+                .thenApply(appended -> Math.max(appended, clockMillis.getAsLong()));
+    }
+
+    private GroupCoordinator start(
+            TopicMetadata own, GroupOfTopic group, @Nullable GroupState state, GroupClock clock) {
+        var segment = StoredSegment.of(own, own.lastSegment().number());
+        var log = new GroupLog(records -> append(segment, records));
+        var store =
+                new StoredState(
+                        log,
+                        state,
+                        clock::millis,
+                        () -> node.leads(segment) && group.topic().isIn(metadata.view()));
+        log.flush();
+        return new GroupCoordinator(
+                group,
+                store,
+                metadata::view,
+                new CheckedEntries(node, metadata, group.topic()),
+                new NodeDeadLetters(node, metadata, group.topic().name()),
+                memory,
+                clock);
     }
 
     /** Waiting for the replicas to seal a segment is part of every failover, and is not logged. */
@@ -222,6 +273,12 @@ public final class Groups {
 
     /** Runs some times a second: entries that nobody asks for, and states to be written anew. */
     public void tick() {
+        memory.releaseIdle();
+        memory.setStateBytes(
+                terms.values().stream()
+                        .flatMap(term -> term.loaded().stream())
+                        .mapToLong(group -> group.store().bytes())
+                        .sum());
         ClusterMetadata view = metadata.view();
         terms.forEach(
                 (own, term) ->
@@ -233,7 +290,7 @@ public final class Groups {
     private void tick(GroupCoordinator group, StoredTopic own, int segment) {
         group.tick();
         GroupLog log = group.store().log();
-        if (log.isBroken() || isLong(log)) {
+        if (log.isBroken() || isLong(log) || group.clock().hasLeftWallClock()) {
             node.rollOver(new SegmentId(own.name(), segment));
         }
     }
@@ -255,7 +312,7 @@ public final class Groups {
         ClusterMetadata view = metadata.view();
         terms.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
         failedLoads.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
-        terms.values().forEach(term -> term.loaded().ifPresent(GroupCoordinator::rest));
+
         List<TopicMetadata> own =
                 view.topics().values().stream()
                         .filter(topic -> GroupTopic.isOne(topic.name()))
@@ -309,7 +366,12 @@ public final class Groups {
                                 group.store()
                                         .confirmed()
                                         .exceptionallyCompose(Groups::unlessDiskIsFull)
-                                        .thenApply(current -> report.toReply(group.group())));
+                                        .thenApply(
+                                                current ->
+                                                        report.toReply(
+                                                                group.group(),
+                                                                group.store()
+                                                                        .with(GroupState::start))));
     }
 
     /** Retention asks for the positions of groups before it frees space, so GROUP must work. */

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import java.util.Arrays;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The entries of a group that were delivered and are not done: for each place when it is due again,
@@ -56,6 +57,11 @@ final class PendingEntries {
 
     int size() {
         return size;
+    }
+
+    /** The memory that the entries take just after the arrays have grown. */
+    long bytes() {
+        return size * (isByKey() ? 112L : 72L);
     }
 
     boolean contains(long place) {
@@ -122,6 +128,24 @@ final class PendingEntries {
     /** Changes when an entry is due, which must be here. */
     void setDue(long place, long dueMillis) {
         setDue(rowOf(place), dueMillis);
+    }
+
+    /** Changes the due time of every entry that is not blocked. */
+    void mapDues(LongUnaryOperator mapping) {
+        for (int row = 0; row < size; row++) {
+            dues[row] = dues[row] == BLOCKED ? BLOCKED : mapping.applyAsLong(dues[row]);
+        }
+        for (int index = size / 2 - 1; index >= 0; index--) {
+            siftDown(index, size);
+        }
+    }
+
+    /** The latest due time of an entry that is not blocked. Looks at every entry. */
+    long lastDueMillis() {
+        return Arrays.stream(dues, 0, size)
+                .filter(due -> due != BLOCKED)
+                .max()
+                .orElse(Long.MIN_VALUE);
     }
 
     private void setDue(int row, long dueMillis) {

@@ -1,16 +1,15 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.DeadLetter;
+import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.storage.StoredTopic;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 
 /**
  * Reads pending entries. A redriven entry that its topic no longer has comes from its dead letter.
@@ -19,58 +18,76 @@ import java.util.stream.Stream;
 final class PendingReader {
 
     private final StoredState store;
-    private final PlaceReader originals;
+    private final EntrySource originals;
     private final DeadLetters letters;
 
-    PendingReader(StoredState store, EntrySource entries, DeadLetters letters) {
+    PendingReader(StoredState store, EntrySource originals, DeadLetters letters) {
         this.store = store;
-        this.originals = new PlaceReader(entries);
+        this.originals = originals;
         this.letters = letters;
     }
 
     /** As {@link PlaceReader#read}; entries from letters come first. */
-    CompletionStage<List<PlacedEntry>> read(long[] places, int bytesMax) {
-        return originals.read(places, bytesMax).thenCompose(found -> withLetters(found, bytesMax));
+    CompletionStage<Found> read(List<Long> places, int bytesMax) {
+        return places.isEmpty()
+                ? CompletableFuture.completedFuture(Found.NOTHING)
+                : PlaceReader.read(originals, places, bytesMax)
+                        .thenCompose(found -> withLetters(found, bytesMax));
     }
 
-    private CompletionStage<List<PlacedEntry>> withLetters(List<PlacedEntry> found, int bytesMax) {
-        var others = new ArrayList<PlacedEntry>();
-        var wanted = new HashMap<StoredTopic, Map<Long, Long>>();
-        for (PlacedEntry entry : found) {
-            var letter = entry.payload() == null ? letterOf(entry).orElse(null) : null;
-            if (letter == null) {
-                others.add(entry);
-            } else {
-                wanted.computeIfAbsent(letter.topic(), topic -> new HashMap<>())
-                        .put(letter.place(), entry.place());
-            }
+    /** Reads from one dead-letter topic. Entries with a letter elsewhere wait for the next pass. */
+    private CompletionStage<Found> withLetters(Found found, int bytesMax) {
+        var gone = new ArrayList<Long>();
+        var wanted = new LinkedHashMap<StoredTopic, Map<Long, Long>>();
+        for (long place : found.gone()) {
+            letterOf(place)
+                    .ifPresentOrElse(
+                            letter ->
+                                    wanted.computeIfAbsent(
+                                                    letter.topic(), topic -> new LinkedHashMap<>())
+                                            .put(letter.place(), place),
+                            () -> gone.add(place));
         }
-        CompletionStage<Stream<PlacedEntry>> all =
-                CompletableFuture.completedFuture(others.stream());
-        for (StoredTopic topic : wanted.keySet()) {
-            all = fromLetters(topic, wanted.get(topic), bytesMax).thenCombine(all, Stream::concat);
+        if (wanted.isEmpty()) {
+            return CompletableFuture.completedFuture(found);
         }
-        return all.thenApply(Stream::toList);
+        var others = new Found(found.entries(), gone, found.unreadable());
+        var first = wanted.entrySet().iterator().next();
+        return PlaceReader.read(
+                        letters.of(first.getKey()),
+                        List.copyOf(first.getValue().keySet()),
+                        bytesMax)
+                .thenApply(read -> merge(read, first.getValue(), others, bytesMax));
     }
 
-    private Optional<RedrivenLetters.Location> letterOf(PlacedEntry entry) {
-        return store.with(state -> state.letters().letterOf(entry.place()))
+    private Optional<RedrivenLetters.Location> letterOf(long place) {
+        return store.with(state -> state.letters().letterOf(place))
                 .filter(at -> letters.find(at.topic().name()).equals(Optional.of(at.topic())));
     }
 
-    private CompletionStage<Stream<PlacedEntry>> fromLetters(
-            StoredTopic topic, Map<Long, Long> entryByLetter, int bytesMax) {
-        return new PlaceReader(letters.of(topic))
-                .read(entryByLetter.keySet().stream().mapToLong(place -> place).toArray(), bytesMax)
-                .thenApply(found -> found.stream().map(letter -> entryOf(letter, entryByLetter)));
-    }
-
-    private static PlacedEntry entryOf(PlacedEntry letter, Map<Long, Long> entryByLetter) {
-        Buffer payload =
-                Optional.ofNullable(letter.payload())
-                        .flatMap(DeadLetter::read)
-                        .map(DeadLetter::payload)
-                        .orElse(null);
-        return new PlacedEntry(entryByLetter.get(letter.place()), payload);
+    private static Found merge(
+            Found letters, Map<Long, Long> entryByLetter, Found others, int bytesMax) {
+        var all =
+                new Found(
+                        new ArrayList<>(),
+                        new ArrayList<>(others.gone()),
+                        new ArrayList<>(others.unreadable()));
+        letters.gone().stream().map(entryByLetter::get).forEach(all.gone()::add);
+        letters.unreadable().stream().map(entryByLetter::get).forEach(all.unreadable()::add);
+        for (PlacedEntry letter : letters.entries()) {
+            long place = entryByLetter.get(letter.place());
+            DeadLetter.read(letter.payload())
+                    .ifPresentOrElse(
+                            read -> all.entries().add(new PlacedEntry(place, read.payload())),
+                            () -> all.gone().add(place));
+        }
+        long bytes = all.bytes();
+        for (PlacedEntry entry : others.entries()) {
+            bytes += entry.payload().length();
+            if (bytes <= bytesMax || all.entries().isEmpty()) {
+                all.entries().add(entry);
+            }
+        }
+        return all;
     }
 }

@@ -3,71 +3,162 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.LongStream;
 
 /**
- * Reads entries by their places, which may be scattered. Neighbours are read together. Any thread.
+ * One pass over entries whose places may be scattered.
+ *
+ * <p>The size of an entry is unknown until it is read, so only one read is in flight, and each is
+ * limited to the bytes that are left. Entries that are close together share a read.
  */
 final class PlaceReader {
 
-    private final EntrySource source;
+    /**
+     * The outcome of a pass. A place that is in none of the lists did not fit into the byte limit.
+     *
+     * @param entries in the order of the topic
+     * @param gone places that no node has any more
+     * @param unreadable places whose read failed
+     */
+    record Found(List<PlacedEntry> entries, List<Long> gone, List<Long> unreadable) {
 
-    PlaceReader(EntrySource source) {
+        static final Found NOTHING = new Found(List.of(), List.of(), List.of());
+
+        long bytes() {
+            return entries.stream().mapToLong(entry -> entry.payload().length()).sum();
+        }
+
+        /** The number of places in all lists. */
+        int size() {
+            return entries.size() + gone.size() + unreadable.size();
+        }
+    }
+
+    /** Reading over fewer unwanted entries than this is cheaper than another request. */
+    private static final int GAP_MAX = 32;
+
+    /** The assumed size of an entry until a larger one is seen. */
+    private static final int ENTRY_BYTES_GUESS = 2 << 10;
+
+    private final EntrySource source;
+    private final long[] places;
+    private final SerialTask reading = new SerialTask(this::readNext);
+    private final CompletableFuture<Found> done = new CompletableFuture<>();
+    private final Found found = new Found(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    private int next;
+    private long bytesLeft;
+    private int largestBytes;
+    private boolean hasSeenDamage;
+
+    private PlaceReader(EntrySource source, long[] places, int bytesMax) {
         this.source = source;
+        this.places = places;
+        this.bytesLeft = bytesMax;
     }
 
     /**
-     * The entries in the order of the topic, up to so many bytes, and at least one of each run of
-     * neighbours. Those that cannot be read at the moment are left out. Never fails.
+     * Reads the first of the places, and as many others as fit into {@code bytesMax}. Never fails.
      */
-    CompletionStage<List<PlacedEntry>> read(long[] places, int bytesMax) {
-        long[] sorted = places.clone();
-        Arrays.sort(sorted);
-        var runs = new ArrayList<CompletableFuture<List<PlacedEntry>>>();
-        for (int from = 0; from < sorted.length; ) {
-            int to = from + 1;
-            while (to < sorted.length && sorted[to] == sorted[to - 1] + 1) {
-                to++;
-            }
-            runs.add(run(sorted[from], to - from, bytesMax).toCompletableFuture());
-            from = to;
-        }
-        return CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        all -> runs.stream().flatMap(entries -> entries.join().stream()).toList());
+    static CompletionStage<Found> read(EntrySource source, List<Long> places, int bytesMax) {
+        var reader = new PlaceReader(source, inReadingOrder(places), bytesMax);
+        reader.reading.request();
+        return reader.done;
     }
 
-    private CompletionStage<List<PlacedEntry>> run(long first, int count, int bytesMax) {
-        return source.read(PackedPlace.position(first), count, bytesMax)
+    /** Ascends from the first place and wraps around, so that low places cannot starve it. */
+    private static long[] inReadingOrder(List<Long> places) {
+        var sorted = new ArrayList<>(places);
+        Collections.sort(sorted);
+        if (!places.isEmpty()) {
+            Collections.rotate(sorted, -sorted.indexOf(places.get(0)));
+        }
+        return sorted.stream().mapToLong(place -> place).toArray();
+    }
+
+    private CompletionStage<?> readNext() {
+        if (next == places.length || bytesLeft < largestBytes) {
+            found.entries().sort(Comparator.comparingLong(PlacedEntry::place));
+            done.complete(found);
+            return CompletableFuture.completedStage(null);
+        }
+        reading.request();
+        int count = span();
+        // Another node applies only the byte limit, so that must also reflect the count.
+        long bytes = count == 1 ? 1 : (long) count * Math.max(ENTRY_BYTES_GUESS, largestBytes);
+        return source.read(
+                        PackedPlace.position(places[next]), count, (int) Math.min(bytes, bytesLeft))
                 .handle(
-                        (found, failure) ->
-                                failure == null
-                                        ? placed(found, first, count)
-                                        : Refusals.of(failure).code() == ErrorCode.GONE
-                                                ? gone(first, count)
-                                                : List.of());
+                        (result, failure) -> {
+                            if (failure == null) {
+                                collect(result, count > 1);
+                            } else {
+                                fail(Refusals.of(failure).code(), count > 1);
+                            }
+                            return null;
+                        });
     }
 
-    private static List<PlacedEntry> placed(ReadResult found, long first, int count) {
-        if (PackedPlace.of(found.from()) > first) {
-            return gone(first, count);
+    /** The number of entries that the next read covers, wanted or not. */
+    private int span() {
+        int last = next;
+        while (!hasSeenDamage
+                && follows(last + 1)
+                && places[last + 1] - places[last] <= GAP_MAX
+                && places[last + 1] - places[next] < EntrySource.ENTRIES_MAX) {
+            last++;
         }
-        var entries = new ArrayList<PlacedEntry>();
-        for (Buffer payload : found.entries()) {
-            entries.add(new PlacedEntry(first + entries.size(), payload));
-        }
-        return entries;
+        return (int) (places[last] - places[next] + 1);
     }
 
-    private static List<PlacedEntry> gone(long first, int count) {
-        return LongStream.range(first, first + count)
-                .mapToObj(place -> new PlacedEntry(place, null))
-                .toList();
+    /** Whether the place at this index comes after the previous one, in the same segment. */
+    private boolean follows(int index) {
+        return index < places.length
+                && places[index] > places[index - 1]
+                && PackedPlace.segment(places[index]) == PackedPlace.segment(places[index - 1]);
+    }
+
+    private void collect(ReadResult result, boolean isSpan) {
+        long first = places[next];
+        if (PackedPlace.of(result.from()) > first) {
+            moveRestOfSegment(found.gone());
+        } else if (result.entries().isEmpty()) {
+            moveRestOfSegment(found.unreadable());
+        } else {
+            do {
+                Buffer payload = result.entries().get((int) (places[next] - first));
+                largestBytes = Math.max(largestBytes, Math.max(1, payload.length()));
+                if (payload.length() > bytesLeft && !found.entries().isEmpty()) {
+                    return;
+                }
+                bytesLeft -= payload.length();
+                // A slice of another node's reply would keep the unwanted entries alive.
+                found.entries()
+                        .add(new PlacedEntry(places[next++], isSpan ? payload.copy() : payload));
+            } while (follows(next) && places[next] - first < result.entries().size());
+        }
+    }
+
+    private void fail(ErrorCode code, boolean isSpan) {
+        if (code != ErrorCode.DAMAGED) {
+            moveRestOfSegment(code == ErrorCode.GONE ? found.gone() : found.unreadable());
+        } else if (isSpan) {
+            // One damaged entry must not hold up its neighbours, so they are read one by one.
+            hasSeenDamage = true;
+        } else {
+            found.unreadable().add(places[next++]);
+        }
+    }
+
+    private void moveRestOfSegment(List<Long> outcome) {
+        do {
+            outcome.add(places[next++]);
+        } while (follows(next));
     }
 }

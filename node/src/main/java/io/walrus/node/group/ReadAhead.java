@@ -6,46 +6,67 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 
 /**
- * The next entries of the topic that nobody has taken yet, read in greater numbers than one worker
- * asks for. Used by one step at a time; the lock is for {@link #clear}.
+ * Reads the next entries of the topic that nobody has taken yet. If the node has memory to spare,
+ * it reads more than one worker asks for and keeps the rest. Used by one step at a time.
  */
 final class ReadAhead {
 
-    private static final int ENTRIES_MAX = 2_000;
-    private static final int BYTES_MAX = 1 << 20;
+    /** The approximate size of the objects that hold one entry. */
+    private static final int ENTRY_OVERHEAD_BYTES = 128;
 
+    private static final long RESERVED_BYTES =
+            EntrySource.BYTES_MAX + (long) EntrySource.ENTRIES_MAX * ENTRY_OVERHEAD_BYTES;
+
+    /** A search for a free key reads at least this much, however little the worker asks for. */
+    private static final int SEARCH_BYTES_MIN = 64 << 10;
+
+    private final StoredState store;
     private final EntrySource source;
-    private final BooleanSupplier isByKey;
-    private long from = -1;
-    private List<PlacedEntry> entries = List.of();
+    private final GroupMemory memory;
+
+    ReadAhead(StoredState store, EntrySource source, GroupMemory memory) {
+        this.store = store;
+        this.source = source;
+        this.memory = memory;
+    }
 
     /**
-     * @param isByKey whether the group wants the entries' keys
+     * Returns the entries from the group's next new one on: at least one, unless there is none or
+     * the group has no room for it. The result may exceed what is wanted.
      */
-    ReadAhead(EntrySource source, BooleanSupplier isByKey) {
-        this.source = source;
-        this.isByKey = isByKey;
-    }
-
-    /** Entries from a place on; at least one if there is one. */
-    CompletionStage<List<PlacedEntry>> read(long next, int entriesMax) {
-        List<PlacedEntry> known = first(next, entriesMax);
-        if (!known.isEmpty()) {
-            return CompletableFuture.completedFuture(known);
+    CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
+        int room =
+                store.with(
+                        state -> memory.mayGrow(state.pending().bytes()) ? state.room(wanted) : 0);
+        long next = store.with(GroupState::next);
+        boolean isByKey = store.with(GroupState::isByKey);
+        if (room == 0) {
+            return CompletableFuture.completedFuture(List.of());
         }
-        return source.read(PackedPlace.position(next), ENTRIES_MAX, BYTES_MAX)
-                .thenApply(
-                        found -> {
-                            keep(PackedPlace.of(found.from()), placed(found));
-                            return first(PackedPlace.of(found.from()), entriesMax);
-                        });
+        List<PlacedEntry> kept = memory.kept(this);
+        long at = kept.isEmpty() ? -1 : next - kept.get(0).place();
+        if (at >= 0 && at < kept.size()) {
+            return CompletableFuture.completedFuture(slice(kept, (int) at, room));
+        }
+        memory.release(this);
+        if (!memory.readAhead().tryReserve(RESERVED_BYTES)) {
+            int bytes = isByKey ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
+            return read(next, Math.min(room, EntrySource.ENTRIES_MAX), bytes, isByKey);
+        }
+        return read(next, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, isByKey)
+                .whenComplete((entries, failure) -> keep(failure == null ? entries : List.of()))
+                .thenApply(entries -> slice(entries, 0, room));
     }
 
-    private List<PlacedEntry> placed(ReadResult found) {
-        boolean hasKeys = isByKey.getAsBoolean();
+    private CompletionStage<List<PlacedEntry>> read(
+            long next, int entriesMax, int bytesMax, boolean isByKey) {
+        return source.read(PackedPlace.position(next), entriesMax, bytesMax)
+                .thenApply(found -> placed(found, isByKey));
+    }
+
+    private static List<PlacedEntry> placed(ReadResult found, boolean hasKeys) {
         var placed = new ArrayList<PlacedEntry>(found.entries().size());
         for (Buffer payload : found.entries()) {
             placed.add(
@@ -57,20 +78,21 @@ final class ReadAhead {
         return placed;
     }
 
-    private synchronized void keep(long place, List<PlacedEntry> found) {
-        from = place;
-        entries = found;
+    /** A single entry is not kept: it is delivered at once, and may exceed the reservation. */
+    private void keep(List<PlacedEntry> entries) {
+        long bytes = 0;
+        if (entries.size() > 1) {
+            for (PlacedEntry entry : entries) {
+                bytes += ENTRY_OVERHEAD_BYTES + entry.payload().length();
+            }
+            // A full batch may be part of a longer reply from another node, which it keeps alive.
+            bytes = entries.size() == EntrySource.ENTRIES_MAX ? RESERVED_BYTES : bytes;
+            memory.keep(this, entries, bytes);
+        }
+        memory.readAhead().release(RESERVED_BYTES - bytes);
     }
 
-    private synchronized List<PlacedEntry> first(long next, int entriesMax) {
-        long at = next - from;
-        return next < from || at >= entries.size()
-                ? List.of()
-                : entries.subList((int) at, (int) Math.min(entries.size(), at + entriesMax));
-    }
-
-    /** Frees the memory. */
-    synchronized void clear() {
-        entries = List.of();
+    private static List<PlacedEntry> slice(List<PlacedEntry> entries, int from, int countMax) {
+        return entries.subList(from, Math.min(entries.size(), from + countMax));
     }
 }

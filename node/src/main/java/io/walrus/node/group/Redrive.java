@@ -19,21 +19,25 @@ import java.util.function.LongSupplier;
  */
 final class Redrive {
 
-    private static final int LETTERS_MAX = 2_000;
-    private static final int BYTES_MAX = 4 << 20;
-
     /** Limits the pending entries with a letter, whose place takes about 90 bytes. */
     private static final int REDRIVEN_MAX = 1_000_000;
 
     private final GroupOfTopic group;
     private final StoredState store;
     private final DeadLetters letters;
+    private final ConcurrencyLimit reads;
     private final LongSupplier clockMillis;
 
-    Redrive(GroupOfTopic group, StoredState store, DeadLetters letters, LongSupplier clockMillis) {
+    Redrive(
+            GroupOfTopic group,
+            StoredState store,
+            DeadLetters letters,
+            ConcurrencyLimit reads,
+            LongSupplier clockMillis) {
         this.group = group;
         this.store = store;
         this.letters = letters;
+        this.reads = reads;
         this.clockMillis = clockMillis;
     }
 
@@ -47,8 +51,13 @@ final class Redrive {
     private CompletionStage<Integer> run(StoredTopic topic) {
         long from = store.with(state -> state.letters().next(topic));
         int acknowledged = acknowledgedCount();
-        return letters.of(topic)
-                .read(PackedPlace.position(from), LETTERS_MAX, BYTES_MAX)
+        return reads.run(
+                        () ->
+                                letters.of(topic)
+                                        .read(
+                                                PackedPlace.position(from),
+                                                EntrySource.ENTRIES_MAX,
+                                                EntrySource.BYTES_MAX))
                 .thenCompose(
                         found -> {
                             if (found.entries().isEmpty()) {
@@ -67,12 +76,11 @@ final class Redrive {
 
     /** All letters are passed, unless an entry was acknowledged during the last read. */
     private CompletionStage<Integer> none(int acknowledgedBefore) {
-        store.with(
+        store.run(
                 state -> {
                     if (state.buriedEntries().acknowledgedCount() == acknowledgedBefore) {
                         state.buriedEntries().forgetAcknowledged();
                     }
-                    return null;
                 });
         return store.confirmed().thenApply(current -> 0);
     }

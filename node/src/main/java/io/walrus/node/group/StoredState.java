@@ -6,7 +6,9 @@ import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,19 +19,37 @@ import org.jspecify.annotations.Nullable;
  * for a record, and all before it are stored then. Storing a record proves that this node is still
  * the coordinator; an answer that stores none waits for {@link #confirmed} instead. The lock guards
  * the state; work under it never waits.
+ *
+ * <p>The log also gets time marks. From the last one the next coordinator learns how long each
+ * deadline had left, without comparing two wall clocks.
  */
 final class StoredState {
 
+    /** A change is preceded by a time mark unless the previous one is younger than this. */
+    private static final long MARK_MILLIS = 100;
+
+    private static final long IDLE_MARK_MILLIS_MIN = 1_000;
+    private static final long IDLE_MARK_MILLIS_MAX = 60_000;
+
     private final GroupLog log;
+    private final LongSupplier clockMillis;
     private final BooleanSupplier isCoordinator;
     private GroupState state;
+    private long changeMarkMillis;
+    private long lastMarkMillis;
+    private long lastDeadlineMillis;
 
     /**
-     * @param state what was read back; null: the group is not created yet
+     * @param state what was read back, converted to this clock; null: the group is not created yet
      * @param isCoordinator whether this node holds the lease of the log's segment at this moment
      */
-    StoredState(GroupLog log, @Nullable GroupState state, BooleanSupplier isCoordinator) {
+    StoredState(
+            GroupLog log,
+            @Nullable GroupState state,
+            LongSupplier clockMillis,
+            BooleanSupplier isCoordinator) {
         this.log = log;
+        this.clockMillis = clockMillis;
         this.isCoordinator = isCoordinator;
         this.state = state;
         if (state != null) {
@@ -38,6 +58,10 @@ final class StoredState {
     }
 
     private CompletionStage<Void> addSnapshot() {
+        changeMarkMillis = clockMillis.getAsLong();
+        lastMarkMillis = changeMarkMillis;
+        lastDeadlineMillis = state.pending().lastDueMillis();
+        state.apply(GroupChange.timeMark(changeMarkMillis));
         List<Buffer> records = GroupRecords.snapshot(state);
         records.subList(0, records.size() - 1).forEach(log::add);
         CompletionStage<Void> stored = log.add(records.get(records.size() - 1));
@@ -63,6 +87,15 @@ final class StoredState {
         return result;
     }
 
+    /** As {@link #with}, for work that has no result. */
+    void run(Consumer<GroupState> work) {
+        with(
+                state -> {
+                    work.accept(state);
+                    return null;
+                });
+    }
+
     /**
      * Changes the state, within {@link #with}; completes when that is stored, and all before it.
      */
@@ -75,8 +108,41 @@ final class StoredState {
         if (change.places().length == 0) {
             return confirmed();
         }
+        long now = clockMillis.getAsLong();
+        // What is due at once must also be due at once for the next coordinator.
+        boolean isDueSinceMark = changeMarkMillis < change.dueMillis() && change.dueMillis() <= now;
+        if (isDueSinceMark || now - changeMarkMillis >= MARK_MILLIS) {
+            changeMarkMillis = now;
+            lastMarkMillis = now;
+            log.add(GroupRecords.of(GroupChange.timeMark(now)));
+        }
+        if (change.setsDeadline()) {
+            lastDeadlineMillis = Math.max(lastDeadlineMillis, change.dueMillis());
+        }
         state.apply(change);
         return log.add(GroupRecords.of(change));
+    }
+
+    /**
+     * Records that time has passed, as long as a deadline is running; call it periodically. The
+     * interval is a quarter of the time since the last change, within limits. The next coordinator
+     * prolongs deadlines by at most that interval.
+     */
+    void markTime() {
+        long now = clockMillis.getAsLong();
+        synchronized (this) {
+            long interval =
+                    Math.min(
+                            IDLE_MARK_MILLIS_MAX,
+                            Math.max(IDLE_MARK_MILLIS_MIN, (now - changeMarkMillis) / 4));
+            if (state.pending().size() == 0
+                    || lastMarkMillis >= lastDeadlineMillis
+                    || now - lastMarkMillis < interval) {
+                return;
+            }
+            lastMarkMillis = now;
+        }
+        log.offer(GroupRecords.of(GroupChange.timeMark(now)));
     }
 
     /**
@@ -109,15 +175,18 @@ final class StoredState {
     /**
      * Creates the group, or changes its settings.
      *
-     * @param next the packed place of the first entry that a new group gets
+     * @param start the packed place at which a new group is asked to start
+     * @param beginning that of the first entry that the topic still has
      * @param isByKey whether the group must be in order by key
      * @throws RefusedException if it exists, and is not
      */
-    CompletionStage<Void> set(GroupSettings settings, long next, boolean isByKey) {
+    CompletionStage<Void> set(GroupSettings settings, long start, long beginning, boolean isByKey) {
         CompletionStage<Void> stored;
         synchronized (this) {
             if (state == null) {
-                state = new GroupState(settings, next, isByKey);
+                // A new group has not missed what retention removed before.
+                state = new GroupState(settings, Math.max(start, beginning), isByKey);
+                state.apply(GroupChange.start(start));
                 stored = addSnapshot();
             } else if (isByKey && !state.isByKey()) {
                 throw new RefusedException(
@@ -131,6 +200,11 @@ final class StoredState {
         }
         log.flush();
         return stored;
+    }
+
+    /** The approximate size of the state in memory. */
+    synchronized long bytes() {
+        return state == null ? 0 : state.pending().bytes();
     }
 
     synchronized boolean isCreated() {

@@ -1,8 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
@@ -10,19 +9,13 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Serves the TAKE requests of a group one after the other: entries that are due again, and then new
@@ -33,8 +26,14 @@ import java.util.stream.Collectors;
  */
 final class TakeQueue {
 
-    /** After so long an entry is tried again whose node did not answer. */
+    /** The delay before an entry whose read has failed is tried again. */
     static final long RETRY_MILLIS = 1_000;
+
+    /** How long a request waits for a dead letter that may unblock the next entry of its key. */
+    private static final int LETTER_WAIT_MILLIS = 100;
+
+    /** How often a request that found nothing looks again, since the state has changed. */
+    private static final int REPEATS_MAX = 3;
 
     /**
      * A request that waits for its turn.
@@ -45,46 +44,60 @@ final class TakeQueue {
     private record Waiting(
             GroupCommand.Take take,
             BooleanSupplier isConnected,
-            CompletableFuture<List<Buffer>> answer) {}
+            CompletableFuture<List<Buffer>> answer,
+            int repeats) {
 
-    /** Entries that nobody else may take meanwhile. */
-    private record Claim(long[] places, long number) {}
+        Waiting repeated(int count) {
+            return new Waiting(take, isConnected, answer, count);
+        }
 
-    /** Entries that could be read: some that come again, and the next new ones. */
-    private record Found(List<PlacedEntry> due, List<PlacedEntry> fresh) {}
+        int bytesMax() {
+            return Math.min(take.maxBytes(), EntrySource.BYTES_MAX);
+        }
+    }
+
+    /** Entries that nobody else may take meanwhile, and when each of them became due. */
+    private record Claim(Map<Long, Long> dueMillis, long number) {}
 
     private final StoredState store;
-    private final PendingReader places;
-    private final Supplier<Optional<TopicMetadata>> topic;
+    private final PendingReader reader;
+    private final MissedEntries missed;
     private final ReadAhead ahead;
     private final DeadLetterWriter letters;
-    private final LongSupplier clockMillis;
+    private final GroupClock clock;
     private final Deque<Waiting> queue = new ArrayDeque<>();
     private final SerialTask serving = new SerialTask(this::serveNext);
 
     TakeQueue(
             StoredState store,
-            PendingReader places,
-            Supplier<Optional<TopicMetadata>> topic,
+            PendingReader reader,
+            MissedEntries missed,
             ReadAhead ahead,
             DeadLetterWriter letters,
-            LongSupplier clockMillis) {
+            GroupClock clock) {
         this.store = store;
-        this.places = places;
-        this.topic = topic;
+        this.reader = reader;
+        this.missed = missed;
         this.ahead = ahead;
         this.letters = letters;
-        this.clockMillis = clockMillis;
+        this.clock = clock;
     }
 
     /** Completes with the entries, none if there are none now. */
     CompletionStage<List<Buffer>> take(GroupCommand.Take take, BooleanSupplier isConnected) {
-        var waiting = new Waiting(take, isConnected, new CompletableFuture<>());
+        var waiting = new Waiting(take, isConnected, new CompletableFuture<>(), 0);
         synchronized (this) {
             queue.add(waiting);
         }
         serving.request();
         return waiting.answer();
+    }
+
+    private void serveAgain(Waiting waiting) {
+        synchronized (this) {
+            queue.addFirst(waiting);
+        }
+        serving.request();
     }
 
     private CompletionStage<?> serveNext() {
@@ -95,24 +108,28 @@ final class TakeQueue {
         if (next == null) {
             return CompletableFuture.completedFuture(null);
         }
-        // More may be waiting, and this one may return to the queue.
+        // More may be waiting.
         serving.request();
         return serve(next);
     }
 
-    private CompletionStage<?> serve(Waiting waiting) {
+    private CompletionStage<Void> serve(Waiting waiting) {
         if (!waiting.isConnected().getAsBoolean()) {
             waiting.answer().complete(List.of());
             return CompletableFuture.completedFuture(null);
         }
         try {
-            Claim claim = claim(waiting.take());
-            return returned(claim, waiting.take())
-                    .thenCompose(due -> withNew(due, waiting.take()))
-                    .thenAccept(found -> deliver(claim, found, waiting))
+            missed.skipPending();
+            Claim claim = claim(waiting.take().maxEntries());
+            return reader.read(List.copyOf(claim.dueMillis().keySet()), waiting.bytesMax())
+                    .thenCompose(
+                            due ->
+                                    readNew(claim, due, waiting)
+                                            .thenAccept(
+                                                    fresh -> deliver(claim, due, fresh, waiting)))
                     .exceptionally(
                             failure -> {
-                                release(claim, place -> true);
+                                store.run(state -> release(state, claim, List.of()));
                                 waiting.answer().completeExceptionally(failure);
                                 return null;
                             });
@@ -122,113 +139,101 @@ final class TakeQueue {
         }
     }
 
-    /** Claims what is due; what was delivered often enough goes to the dead letters instead. */
-    private Claim claim(GroupCommand.Take take) {
-        long now = clockMillis.getAsLong();
+    /** Claims due entries. Those that have used up their deliveries become dead letters instead. */
+    private Claim claim(int countMax) {
+        long now = clock.millis();
         var exhausted = new ArrayList<Long>();
-        Claim claim =
-                store.with(
-                        state -> {
-                            long number = state.newClaim();
-                            long[] due = state.claimDue(now, take.maxEntries(), number);
-                            Arrays.stream(due).filter(state::isExhausted).forEach(exhausted::add);
-                            return new Claim(
-                                    Arrays.stream(due)
-                                            .filter(place -> !state.isExhausted(place))
-                                            .toArray(),
-                                    number);
-                        });
+        Claim claim = store.with(state -> claim(state, now, countMax, exhausted));
         letters.bury(exhausted, claim.number(), Map.of());
         return claim;
     }
 
-    /** Entries that come again, as far as they can be read. */
-    private CompletionStage<List<PlacedEntry>> returned(Claim claim, GroupCommand.Take take) {
-        return claim.places().length == 0
-                ? CompletableFuture.completedFuture(List.of())
-                : places.read(claim.places(), take.maxBytes())
-                        .thenApply(found -> withoutGone(found, claim));
-    }
-
-    private List<PlacedEntry> withoutGone(List<PlacedEntry> found, Claim claim) {
-        letters.bury(
-                found.stream()
-                        .filter(entry -> entry.payload() == null)
-                        .map(PlacedEntry::place)
-                        .toList(),
-                claim.number(),
-                Map.of());
-        return found.stream().filter(entry -> entry.payload() != null).toList();
-    }
-
-    /**
-     * Reads entries that nobody had yet, to fill up. Their failure matters only if there is no
-     * other.
-     */
-    private CompletionStage<Found> withNew(List<PlacedEntry> due, GroupCommand.Take take) {
-        int wanted = take.maxEntries() - due.size();
-        int room = wanted <= 0 ? 0 : store.with(state -> state.room(wanted));
-        if (room == 0) {
-            return CompletableFuture.completedFuture(new Found(due, List.of()));
-        }
-        long next = store.with(GroupState::next);
-        return ahead.read(next, room)
-                .handle(
-                        (fresh, failure) -> {
-                            if (failure == null) {
-                                if (!fresh.isEmpty() && fresh.get(0).place() != next) {
-                                    skip(next, fresh.get(0).place());
+    private static Claim claim(GroupState state, long now, int countMax, List<Long> exhausted) {
+        var kept = new LinkedHashMap<Long, Long>();
+        long number = state.newClaim();
+        while (kept.size() < countMax
+                && exhausted.size() < DeadLetterWriter.WAITING_MAX
+                && state.pending().firstDueMillis() <= now) {
+            state.claimDue(now, countMax - kept.size(), number)
+                    .forEach(
+                            (place, due) -> {
+                                if (state.isExhausted(place)) {
+                                    exhausted.add(place);
+                                } else {
+                                    kept.put(place, due);
                                 }
-                                return CompletableFuture.completedStage(new Found(due, fresh));
+                            });
+        }
+        return new Claim(kept, number);
+    }
+
+    /** Fills the reply with new entries. A failure matters only if the reply would be empty. */
+    private CompletionStage<List<PlacedEntry>> readNew(Claim claim, Found due, Waiting waiting) {
+        int wanted = waiting.take().maxEntries() - due.entries().size();
+        long bytesLeft = waiting.bytesMax() - due.bytes();
+        if (wanted <= 0 || bytesLeft <= 0 || due.size() < claim.dueMillis().size()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        return readNew(wanted, (int) bytesLeft)
+                .exceptionallyCompose(
+                        failure ->
+                                due.entries().isEmpty()
+                                        ? CompletableFuture.failedStage(failure)
+                                        : CompletableFuture.completedStage(List.of()));
+    }
+
+    private CompletionStage<List<PlacedEntry>> readNew(int wanted, int bytesMax) {
+
+        long next = store.with(GroupState::next);
+        return ahead.read(wanted, bytesMax)
+                .thenApply(
+                        fresh -> {
+                            if (!fresh.isEmpty() && fresh.get(0).place() != next) {
+                                missed.skipNew(next, fresh.get(0).place());
                             }
-                            if (Refusals.of(failure).code() == ErrorCode.GONE) {
-                                // No node has the segment any more.
-                                skip(next, PackedPlace.of(PackedPlace.segment(next) + 1, 0));
-                                return withNew(due, take);
-                            }
-                            return due.isEmpty()
-                                    ? CompletableFuture.<Found>failedStage(failure)
-                                    : CompletableFuture.completedStage(new Found(due, List.of()));
+                            return fresh;
                         })
-                .thenCompose(found -> found);
+                .exceptionallyCompose(
+                        failure -> {
+                            if (Refusals.of(failure).code() != ErrorCode.GONE) {
+                                return CompletableFuture.failedStage(failure);
+                            }
+                            // No node has the segment any more.
+                            missed.skipNew(next, PackedPlace.of(PackedPlace.segment(next) + 1, 0));
+                            return readNew(wanted, bytesMax);
+                        });
     }
 
-    /** Moves the group to a later segment, and counts what retention removed in between. */
-    private void skip(long from, long to) {
-        long missed =
-                topic.get()
-                        .map(known -> missedFrom(known, from) - missedFrom(known, to))
-                        .orElse(0L);
-        store.with(state -> store.change(Kind.SKIP, missed, to));
-    }
-
-    private static long missedFrom(TopicMetadata topic, long place) {
-        return topic.missedFrom(PackedPlace.position(place));
-    }
-
-    private void deliver(Claim claim, Found found, Waiting waiting) {
-        long due = clockMillis.getAsLong() + waiting.take().holdMillis();
+    private void deliver(Claim claim, Found due, List<PlacedEntry> fresh, Waiting waiting) {
+        long until = clock.millis() + waiting.take().holdMillis();
         var entries = new ArrayList<Buffer>();
         var handouts = new Handout[1];
         CompletionStage<Void> stored =
                 store.with(
                         state -> {
-                            Handout handout = handOut(state, claim, found, waiting.take());
+                            missed.skip(
+                                    state,
+                                    due.gone().stream()
+                                            .filter(place -> state.isClaimed(place, claim.number()))
+                                            .toList());
+                            Handout handout = handOut(state, claim, due, fresh, waiting.take());
                             handouts[0] = handout;
-                            CompletionStage<Void> storing = store.change(handout.change(due));
+                            CompletionStage<Void> storing = store.change(handout.change(until));
                             for (PlacedEntry entry : handout.given()) {
                                 entries.add(receipt(state, entry.place()).with(entry.payload()));
                             }
+                            release(state, claim, due.unreadable());
                             return storing;
                         });
-        Set<Long> read = found.due().stream().map(PlacedEntry::place).collect(Collectors.toSet());
-        release(claim, read::contains);
-        if (handouts[0].hasOnlyBlocked() && !store.log().isBroken()) {
-            // There may be others behind them.
-            synchronized (this) {
-                queue.addFirst(waiting);
+        if (entries.isEmpty() && !store.log().isBroken()) {
+            if (handouts[0].hasOnlyBlocked() || !due.gone().isEmpty()) {
+                // There may be others behind them.
+                serveAgain(waiting);
+                return;
             }
-            return;
+            if (due.unreadable().isEmpty() && isRepeated(waiting)) {
+                return;
+            }
         }
         stored.whenComplete(
                 (done, failure) -> {
@@ -240,17 +245,42 @@ final class TakeQueue {
                 });
     }
 
+    /** Serves a request again if entries have become due meanwhile, or are about to. */
+    private boolean isRepeated(Waiting waiting) {
+        if (waiting.repeats() >= REPEATS_MAX) {
+            return false;
+        }
+        CompletableFuture<Void> buried = letters.batchDone();
+        boolean isBurying = !buried.isDone();
+        if (store.with(state -> state.pending().firstDueMillis()) <= clock.millis()) {
+            serveAgain(waiting.repeated(waiting.repeats() + 1));
+            return true;
+        }
+        if (isBurying && store.with(state -> state.pending().blocked()) > 0) {
+            var unused =
+                    buried.runAfterEither(
+                            clock.delay(LETTER_WAIT_MILLIS),
+                            () -> serveAgain(waiting.repeated(REPEATS_MAX)));
+            return true;
+        }
+        return false;
+    }
+
     private static Handout handOut(
-            GroupState state, Claim claim, Found found, GroupCommand.Take take) {
+            GroupState state,
+            Claim claim,
+            Found due,
+            List<PlacedEntry> fresh,
+            GroupCommand.Take take) {
         var handout = new Handout(state, take);
-        boolean goesOn = true;
-        for (PlacedEntry entry : found.due()) {
-            if (goesOn && state.isClaimed(entry.place(), claim.number())) {
-                goesOn = handout.offerAgain(entry);
+        boolean hasRoom = true;
+        for (PlacedEntry entry : due.entries()) {
+            if (hasRoom && state.isClaimed(entry.place(), claim.number())) {
+                hasRoom = handout.offerAgain(entry);
             }
         }
-        for (int i = 0; goesOn && i < found.fresh().size(); i++) {
-            goesOn = handout.offerNew(found.fresh().get(i));
+        for (int i = 0; hasRoom && i < fresh.size(); i++) {
+            hasRoom = handout.offerNew(fresh.get(i));
         }
         return handout;
     }
@@ -262,22 +292,10 @@ final class TakeQueue {
                 state.pending().deliveries(place));
     }
 
-    /**
-     * Entries that were claimed and not delivered are due again: at once if they can be read, else
-     * a little later.
-     */
-    private void release(Claim claim, LongPredicate isReadable) {
-        if (claim.places().length == 0) {
-            return;
-        }
-        long now = clockMillis.getAsLong();
-        store.with(
-                state -> {
-                    for (long place : claim.places()) {
-                        long due = isReadable.test(place) ? now : now + RETRY_MILLIS;
-                        state.release(place, claim.number(), due);
-                    }
-                    return null;
-                });
+    /** Entries that were not delivered keep their turn, unless their read has failed. */
+    private void release(GroupState state, Claim claim, List<Long> unreadable) {
+        unreadable.forEach(
+                place -> state.release(place, claim.number(), clock.millis() + RETRY_MILLIS));
+        claim.dueMillis().forEach((place, due) -> state.release(place, claim.number(), due));
     }
 }

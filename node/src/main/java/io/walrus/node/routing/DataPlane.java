@@ -9,6 +9,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.group.GroupMemory;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.ReplicaMonitor;
@@ -92,6 +93,11 @@ public final class DataPlane {
                         self,
                         metadata,
                         new GroupNode(router, metadata, rollover, cursors, reads, gate),
+                        new GroupMemory(
+                                memory.budget(NodeMemory.Use.READ_AHEAD),
+                                Runtime.getRuntime().maxMemory() / 4,
+                                clockNanos),
+                        scheduler,
                         scheduler::currentTimeMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);

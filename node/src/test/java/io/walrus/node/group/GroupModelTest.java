@@ -96,7 +96,8 @@ class GroupModelTest {
                         .mapToLong(Map.Entry::getKey)
                         .toArray();
         long until = now + 1 + random.nextInt(900);
-        assertThat(state.claimDue(now, wanted, until)).isEqualTo(expected);
+        assertThat(state.claimDue(now, wanted, until).keySet())
+                .containsExactlyElementsOf(LongStream.of(expected).boxed().toList());
         for (long place : expected) {
             take(place, until);
         }

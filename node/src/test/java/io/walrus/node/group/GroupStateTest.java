@@ -23,10 +23,10 @@ class GroupStateTest {
     void entryIsDueAgainWhenItsTimeIsUp() {
         take(100, 0, 1, 2);
 
-        assertThat(state.claimDue(99, 9, 500)).isEmpty();
-        assertThat(state.claimDue(100, 2, 500)).containsExactly(FIRST, FIRST + 1);
-        assertThat(state.claimDue(100, 9, 500)).containsExactly(FIRST + 2);
-        assertThat(state.claimDue(100, 9, 500)).isEmpty();
+        assertThat(state.claimDue(99, 9, 500).keySet()).isEmpty();
+        assertThat(state.claimDue(100, 2, 500).keySet()).containsExactly(FIRST, FIRST + 1);
+        assertThat(state.claimDue(100, 9, 500).keySet()).containsExactly(FIRST + 2);
+        assertThat(state.claimDue(100, 9, 500).keySet()).isEmpty();
     }
 
     @Test
@@ -34,7 +34,7 @@ class GroupStateTest {
         take(100, 0, 1, 2);
         change(Kind.ACKNOWLEDGE, 0, 1);
 
-        assertThat(state.claimDue(1_000, 9, 2_000)).containsExactly(FIRST, FIRST + 2);
+        assertThat(state.claimDue(1_000, 9, 2_000).keySet()).containsExactly(FIRST, FIRST + 2);
         assertThat(state.next()).isEqualTo(FIRST + 3);
         change(Kind.EXTEND, 3_000, 1);
         change(Kind.GIVE_BACK, 3_000, 1);
@@ -56,7 +56,7 @@ class GroupStateTest {
         assertThat(state.counts(0).deadLetters()).isOne();
         change(Kind.REVIVE, 10, 0);
         assertThat(state.counts(0).deadLetters()).isZero();
-        assertThat(state.claimDue(10, 1, 20)).containsExactly(FIRST);
+        assertThat(state.claimDue(10, 1, 20).keySet()).containsExactly(FIRST);
         assertThat(state.isExhausted(FIRST)).isFalse();
     }
 

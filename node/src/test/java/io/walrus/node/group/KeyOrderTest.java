@@ -8,7 +8,6 @@ import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -94,7 +93,7 @@ class KeyOrderTest {
         handOut(1, keys);
 
         for (int i = 0; i < count; i++) {
-            assertThat(state.claimDue(i, 9, 1_000_000)).hasSize(i == 0 ? 0 : 1);
+            assertThat(state.claimDue(i, 9, 1_000_000).keySet()).hasSize(i == 0 ? 0 : 1);
             change(Kind.ACKNOWLEDGE, i + 1, i);
         }
         assertThat(state.pending().size()).isZero();
@@ -143,7 +142,13 @@ class KeyOrderTest {
                         .filter(q -> !q.isEmpty())
                         .forEach(q -> expected.add(q.peek()));
                 expected.removeAll(held);
-                long[] due = state.claimDue(step, Integer.MAX_VALUE, Long.MAX_VALUE / 2);
+                long[] due =
+                        state
+                                .claimDue(step, Integer.MAX_VALUE, Long.MAX_VALUE / 2)
+                                .keySet()
+                                .stream()
+                                .mapToLong(place -> place)
+                                .toArray();
                 assertThat(LongStream.of(due).boxed()).hasSameElementsAs(expected);
                 for (long place : due) {
                     apply(replay, Kind.TAKE, Long.MAX_VALUE / 4, place, NONE);
@@ -212,7 +217,8 @@ class KeyOrderTest {
     }
 
     private List<Long> due(long nowMillis) {
-        return Arrays.stream(state.claimDue(nowMillis, 9, Long.MAX_VALUE / 2))
+        return state.claimDue(nowMillis, 9, Long.MAX_VALUE / 2).keySet().stream()
+                .mapToLong(place -> place)
                 .mapToObj(PackedPlace::offset)
                 .toList();
     }

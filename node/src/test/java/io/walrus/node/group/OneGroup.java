@@ -2,11 +2,13 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.KeyedEntry;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -16,9 +18,12 @@ import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -26,6 +31,7 @@ import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -40,9 +46,12 @@ import org.jspecify.annotations.Nullable;
 final class OneGroup implements Groups.Node {
 
     static final int HOLD_MILLIS = 1_000;
+    static final int STATE_BYTES_MAX = 16 << 20;
 
     final FakeMetadata metadata = new FakeMetadata();
     final Groups groups;
+    final ManualScheduler scheduler = new ManualScheduler();
+    final MemoryBudget budget = new MemoryBudget(4 << 20);
 
     /** Appends to {@link #slowTopic} that are stored, and whose answers the test releases. */
     final Deque<Runnable> delayedAnswers = new ArrayDeque<>();
@@ -53,7 +62,22 @@ final class OneGroup implements Groups.Node {
     String slowTopic = "";
     boolean hasLease = true;
     boolean isDiskFull;
-    long nowMillis;
+
+    /** How far the wall clock is ahead of the monotonic one. */
+    long wallOffsetMillis;
+
+    /** The time that {@link #timeOf} reports for every entry. */
+    long appendedMillis;
+
+    /** The payload bytes that reads have returned, and the number of those reads. */
+    long bytesRead;
+
+    int readCount;
+    int rollOvers;
+
+    /** A place that cannot be read. */
+    @Nullable CursorPosition damaged;
+
     @Nullable RuntimeException readFailure;
 
     private final Map<StoredSegment, List<Buffer>> segments = new HashMap<>();
@@ -66,7 +90,14 @@ final class OneGroup implements Groups.Node {
         }
         create("t");
         create(ownName());
-        groups = new Groups(new LeaseHolder(1, "store-1", 1), metadata, this, () -> nowMillis);
+        groups =
+                new Groups(
+                        new LeaseHolder(1, "store-1", 1),
+                        metadata,
+                        this,
+                        new GroupMemory(budget, STATE_BYTES_MAX, scheduler::nanoTime),
+                        scheduler,
+                        () -> scheduler.currentTimeMillis() + wallOffsetMillis);
     }
 
     void apply(MetadataCommand command) {
@@ -96,23 +127,47 @@ final class OneGroup implements Groups.Node {
         return segments.computeIfAbsent(StoredSegment.of(topic, number), key -> new ArrayList<>());
     }
 
+    void put(int count, String entry) {
+        segment(topic("t"), topic("t").lastSegment().number())
+                .addAll(Collections.nCopies(count, Buffer.buffer(entry)));
+    }
+
+    static String keyed(String key) {
+        return new KeyedEntry(key, Buffer.buffer("x")).write().toString();
+    }
+
     void put(String... entries) {
         for (String entry : entries) {
-            segment(topic("t"), 1).add(Buffer.buffer(entry));
+            segment(topic("t"), topic("t").lastSegment().number()).add(Buffer.buffer(entry));
         }
     }
 
     /** Seals the open segment of the group's topic, so that the state must be read back. */
     void failOver(int nextLeader) {
-        var last = own().lastSegment();
+        roll(own(), nextLeader);
+    }
+
+    void roll(TopicMetadata topic, int nextLeader) {
+        var last = topic.lastSegment();
         apply(
                 new MetadataCommand.RollOver(
-                        new SegmentId(ownName(), last.number()),
+                        new SegmentId(topic.name(), last.number()),
                         last.epoch(),
                         last.leaderStore(),
-                        segment(own(), last.number()).size(),
-                        own().cursor(),
+                        segment(topic, last.number()).size(),
+                        topic.cursor(),
                         Placement.single(nextLeader)));
+    }
+
+    /** Removes all entries that the topic has now, as retention does. */
+    void removeEntries(String name) {
+        roll(topic(name), 1);
+        apply(
+                new MetadataCommand.RemoveSegments(
+                        name,
+                        topic(name).id(),
+                        topic(name).lastSegment().number(),
+                        RetentionRule.EVERYTHING));
     }
 
     CompletableFuture<Reply> send(GroupCommand command) {
@@ -138,7 +193,11 @@ final class OneGroup implements Groups.Node {
     }
 
     List<Receipt> take(int count) {
-        Reply reply = ask(takeCommand(count));
+        return take(count, 1 << 20, HOLD_MILLIS);
+    }
+
+    List<Receipt> take(int count, int bytesMax, int holdMillis) {
+        Reply reply = ask(new GroupCommand.Take("t", "g", count, bytesMax, holdMillis, 0));
         return reply instanceof Reply.Empty
                 ? List.of()
                 : ((Reply.Entries) reply).entries().stream().map(Receipt::of).toList();
@@ -148,9 +207,21 @@ final class OneGroup implements Groups.Node {
         return ask(new GroupCommand.Acknowledge("t", "g", receipts));
     }
 
+    void giveBack(List<Receipt> receipts, int delayMillis) {
+        ask(new GroupCommand.GiveBack("t", "g", delayMillis, receipts));
+    }
+
+    /** Lets time pass, with a tick every 100 ms as on a node. */
+    void pass(long millis) {
+        for (long left = millis; left > 0; left -= 100) {
+            scheduler.advance(Math.min(left, 100));
+            groups.tick();
+        }
+    }
+
     /** Lets the hold of all taken entries expire. */
     void expire() {
-        nowMillis += HOLD_MILLIS;
+        scheduler.advance(HOLD_MILLIS);
         groups.tick();
     }
 
@@ -198,6 +269,7 @@ final class OneGroup implements Groups.Node {
 
     @Override
     public CompletionStage<Void> rollOver(SegmentId segment) {
+        rollOvers++;
         return new CompletableFuture<>();
     }
 
@@ -217,11 +289,26 @@ final class OneGroup implements Groups.Node {
             }
             TopicMetadata known = topic(topic.name());
             CursorPosition from = TopicEntries.skipSealedEnds(known, place);
-            List<Buffer> found =
-                    segment(known, from.segment()).stream()
-                            .skip(from.offset())
-                            .limit(entriesMax)
-                            .toList();
+            if (known.segment(from.segment()).orElseThrow().isLost(metadata.view())) {
+                return CompletableFuture.failedStage(new RefusedException(ErrorCode.GONE, "lost"));
+            }
+            List<Buffer> all = segment(known, from.segment());
+            var found = new ArrayList<Buffer>();
+            long bytes = 0;
+            for (int at = (int) from.offset(); at < all.size() && found.size() < entriesMax; at++) {
+                if (topic.name().equals("t")
+                        && new CursorPosition(from.segment(), at).equals(damaged)) {
+                    return CompletableFuture.failedStage(
+                            new RefusedException(ErrorCode.DAMAGED, "damaged"));
+                }
+                if (!found.isEmpty() && bytes + all.get(at).length() > bytesMax) {
+                    break;
+                }
+                bytes += all.get(at).length();
+                found.add(all.get(at));
+            }
+            bytesRead += bytes;
+            readCount++;
             return CompletableFuture.completedStage(new ReadResult(from, found));
         };
     }
@@ -234,6 +321,6 @@ final class OneGroup implements Groups.Node {
 
     @Override
     public CompletionStage<Long> timeOf(SegmentId segment, long offset) {
-        return CompletableFuture.completedStage(0L);
+        return CompletableFuture.completedStage(appendedMillis);
     }
 }

@@ -1,0 +1,53 @@
+package io.walrus.node.group;
+
+import io.walrus.node.task.SerialTask;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/**
+ * Runs a limited number of asynchronous jobs at a time, in the order of their arrival. Callers
+ * limit the queue by waiting for their job before they submit another. Any thread.
+ */
+final class ConcurrencyLimit {
+
+    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger free;
+    private final SerialTask starting = new SerialTask(this::startWaiting);
+
+    ConcurrencyLimit(int jobsMax) {
+        this.free = new AtomicInteger(jobsMax);
+    }
+
+    /** Completes as the job does. The job counts until its direct dependents have run. */
+    <T> CompletionStage<T> run(Supplier<CompletionStage<T>> job) {
+        var turn = new CompletableFuture<Void>();
+        var result = new CompletableFuture<T>();
+        var unused =
+                turn.thenCompose(started -> job.get())
+                        .whenComplete(
+                                (value, failure) -> {
+                                    if (failure == null) {
+                                        result.complete(value);
+                                    } else {
+                                        result.completeExceptionally(failure);
+                                    }
+                                    free.incrementAndGet();
+                                    starting.request();
+                                });
+        waiting.add(() -> turn.complete(null));
+        starting.request();
+        return result;
+    }
+
+    private CompletionStage<?> startWaiting() {
+        while (free.get() > 0 && !waiting.isEmpty()) {
+            free.decrementAndGet();
+            waiting.remove().run();
+        }
+        return CompletableFuture.completedStage(null);
+    }
+}

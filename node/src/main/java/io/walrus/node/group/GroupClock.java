@@ -1,0 +1,52 @@
+package io.walrus.node.group;
+
+import io.walrus.node.task.Scheduler;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The time of one coordinator, in which all deadlines of its group are expressed.
+ *
+ * <p>It starts at the wall clock, because earlier releases compare stored deadlines with theirs.
+ * From then on it follows the monotonic clock, so a step of the wall clock moves no deadline.
+ */
+final class GroupClock {
+
+    private static final long OFFSET_MILLIS_MAX = 5_000;
+    private static final long OFFSET_DURATION_MILLIS_MAX = 60_000;
+
+    private final Scheduler scheduler;
+    private final LongSupplier wallMillis;
+    private final long startMillis;
+    private final long startNanos;
+    private volatile long agreedAtMillis;
+
+    GroupClock(Scheduler scheduler, LongSupplier wallMillis) {
+        this.scheduler = scheduler;
+        this.wallMillis = wallMillis;
+        this.startMillis = wallMillis.getAsLong();
+        this.startNanos = scheduler.nanoTime();
+        this.agreedAtMillis = startMillis;
+    }
+
+    long millis() {
+        return startMillis + TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - startNanos);
+    }
+
+    CompletionStage<Void> delay(long millis) {
+        return scheduler.delay(millis);
+    }
+
+    /**
+     * Whether the wall clock has shown another time for a minute. An earlier release would then
+     * misread the stored deadlines, so they should be written again. Call it periodically.
+     */
+    boolean hasLeftWallClock() {
+        long now = millis();
+        if (Math.abs(wallMillis.getAsLong() - now) <= OFFSET_MILLIS_MAX) {
+            agreedAtMillis = now;
+        }
+        return now - agreedAtMillis > OFFSET_DURATION_MILLIS_MAX;
+    }
+}

@@ -1,0 +1,120 @@
+package io.walrus.node.group;
+
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MemoryBudget;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the memory that all groups of a node use together. The reply to a TAKE is not counted
+ * here, because its request has reserved memory for it. Any thread; nothing blocks.
+ */
+public final class GroupMemory {
+
+    /** Read-ahead that no worker has asked for in this time is released. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The number of groups that may do the same kind of background work at a time. */
+    static final int JOBS_MAX = 4;
+
+    /** A state of this size may always grow, so that one large group does not stop the others. */
+    private static final long SMALL_STATE_BYTES = 256 << 10;
+
+    /** Entries that are charged to the budget, and when a worker last asked for them. */
+    private record Cached(List<PlacedEntry> entries, long bytes, AtomicLong usedNanos) {}
+
+    private final MemoryBudget readAhead;
+    private final long stateBytesMax;
+    private final LongSupplier clockNanos;
+    private final Map<ReadAhead, Cached> cache = new ConcurrentHashMap<>();
+    private final FailureLog fullStates = new FailureLog(() -> "tracking more entries in groups");
+    private volatile long stateBytes;
+
+    // Separate limits, so that a dead-letter topic that is down does not delay a failover.
+    private final ConcurrencyLimit stateReads = new ConcurrencyLimit(JOBS_MAX);
+    private final ConcurrencyLimit redriveReads = new ConcurrencyLimit(JOBS_MAX);
+    private final ConcurrencyLimit letterBatches = new ConcurrencyLimit(JOBS_MAX);
+
+    /**
+     * @param readAhead pays for entries that are read before a worker asks for them
+     * @param stateBytesMax limits the memory that tracks unfinished entries
+     */
+    public GroupMemory(MemoryBudget readAhead, long stateBytesMax, LongSupplier clockNanos) {
+        this.readAhead = readAhead;
+        this.stateBytesMax = stateBytesMax;
+        this.clockNanos = clockNanos;
+    }
+
+    MemoryBudget readAhead() {
+        return readAhead;
+    }
+
+    /** Keeps entries until they are released or idle, and takes over their reservation. */
+    void keep(ReadAhead owner, List<PlacedEntry> entries, long reservedBytes) {
+        release(owner);
+        cache.put(
+                owner, new Cached(entries, reservedBytes, new AtomicLong(clockNanos.getAsLong())));
+    }
+
+    /** The entries that are kept for the owner; none if they were released. */
+    List<PlacedEntry> kept(ReadAhead owner) {
+        Cached cached = cache.get(owner);
+        if (cached == null) {
+            return List.of();
+        }
+        cached.usedNanos().set(clockNanos.getAsLong());
+        return cached.entries();
+    }
+
+    void release(ReadAhead owner) {
+        Cached cached = cache.remove(owner);
+        if (cached != null) {
+            readAhead.release(cached.bytes());
+        }
+    }
+
+    /** Releases the read-ahead of idle groups, which includes those that have ended. */
+    void releaseIdle() {
+        long now = clockNanos.getAsLong();
+        cache.forEach(
+                (owner, cached) -> {
+                    if (now - cached.usedNanos().get() >= IDLE_NANOS) {
+                        release(owner);
+                    }
+                });
+    }
+
+    /** Sets the size of the states of all groups; call it periodically. */
+    void setStateBytes(long bytes) {
+        stateBytes = bytes;
+        if (bytes < stateBytesMax) {
+            fullStates.succeeded();
+        } else {
+            fullStates.failed(
+                    ("unfinished entries have reached their limit of %d MiB, so large groups deliver no new"
+                                    + " entries; let the workers acknowledge some, or give the node a larger heap")
+                            .formatted(stateBytesMax >> 20));
+        }
+    }
+
+    /** Whether a group whose state has this size may track further entries. */
+    boolean mayGrow(long bytes) {
+        return bytes < SMALL_STATE_BYTES || Math.max(bytes, stateBytes) < stateBytesMax;
+    }
+
+    ConcurrencyLimit stateReads() {
+        return stateReads;
+    }
+
+    ConcurrencyLimit redriveReads() {
+        return redriveReads;
+    }
+
+    ConcurrencyLimit letterBatches() {
+        return letterBatches;
+    }
+}

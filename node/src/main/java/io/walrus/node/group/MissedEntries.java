@@ -1,0 +1,158 @@
+package io.walrus.node.group;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.storage.StoredTopic;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Moves a group past entries that no node has any more, because retention removed their segment or
+ * it was lost, and counts them as missed.
+ *
+ * <p>A worker that holds such an entry can still finish it, and later entries of its key must wait
+ * for that. So a held entry is skipped only when its hold ends. A redriven entry stays as long as
+ * its dead letter can supply the payload. The lock of the state guards the fields.
+ */
+final class MissedEntries {
+
+    /** Limits the work of one call. The next call continues. */
+    private static final int SKIPPED_MAX = 100_000;
+
+    private final StoredState store;
+    private final StoredTopic topic;
+    private final Supplier<ClusterMetadata> view;
+    private final LongSupplier clockMillis;
+
+    /** The topic's first segment at the last complete scan. */
+    private int scannedBefore = 1;
+
+    /** The lost segment that was last scanned for, or 0. */
+    private int scannedLost;
+
+    MissedEntries(
+            StoredState store,
+            StoredTopic topic,
+            Supplier<ClusterMetadata> view,
+            LongSupplier clockMillis) {
+        this.store = store;
+        this.topic = topic;
+        this.view = view;
+        this.clockMillis = clockMillis;
+    }
+
+    /** Skips pending entries that the metadata shows to be gone. Cheap if there are none. */
+    void skipPending() {
+        ClusterMetadata now = view.get();
+        topic.knownIn(now).ifPresent(known -> store.run(state -> skipPending(state, known, now)));
+    }
+
+    private void skipPending(GroupState state, TopicMetadata known, ClusterMetadata cluster) {
+        long now = clockMillis.getAsLong();
+        int first = known.firstSegment().number();
+        int lost = scannedLost;
+        var expired = new ArrayList<Long>();
+        while (expired.size() < SKIPPED_MAX && state.pending().firstDueMillis() <= now) {
+            long place = state.pending().first();
+            int segment = PackedPlace.segment(place);
+            if ((segment >= first && !isLost(known, segment, cluster))
+                    || isRedriven(state, place)) {
+                break;
+            }
+            lost = segment >= first ? segment : lost;
+            state.claim(place, state.newClaim());
+            expired.add(place);
+        }
+        skip(state, expired);
+        if (first > scannedBefore || lost != scannedLost) {
+            scan(state, first, lost, now);
+        }
+    }
+
+    /** Also finds the entries that are not due: delayed ones, and those blocked behind a key. */
+    private void scan(GroupState state, int first, int lost, long nowMillis) {
+        var gone = new ArrayList<Long>();
+        state.pending()
+                .forEach(
+                        (place, due, deliveries, isHeld) -> {
+                            int segment = PackedPlace.segment(place);
+                            if ((segment < first || segment == lost)
+                                    && gone.size() < SKIPPED_MAX
+                                    && !(isHeld && due > nowMillis)
+                                    && !GroupState.isClaim(due)
+                                    && !isRedriven(state, place)) {
+                                gone.add(place);
+                            }
+                        });
+        skip(state, gone);
+        if (gone.size() < SKIPPED_MAX) {
+            scannedBefore = first;
+            scannedLost = lost;
+        }
+    }
+
+    /**
+     * Skips those of the returned entries that retention has removed, within {@link
+     * StoredState#with}.
+     */
+    void skipReturned(GroupState state, long[] places) {
+        skip(
+                state,
+                Arrays.stream(places)
+                        .filter(
+                                place ->
+                                        PackedPlace.segment(place) < scannedBefore
+                                                && !isRedriven(state, place))
+                        .distinct()
+                        .boxed()
+                        .toList());
+    }
+
+    private static boolean isRedriven(GroupState state, long place) {
+        return state.letters().letterOf(place).isPresent();
+    }
+
+    private static boolean isLost(TopicMetadata known, int number, ClusterMetadata cluster) {
+        return known.segment(number).filter(segment -> segment.isLost(cluster)).isPresent();
+    }
+
+    /**
+     * Skips pending entries, within {@link StoredState#with}. They are stored as acknowledged and
+     * counted separately, because earlier releases cannot read any other kind of change.
+     */
+    void skip(GroupState state, List<Long> places) {
+        for (int from = 0; from < places.size(); from += GroupRecords.PENDING_MAX) {
+            long[] some =
+                    places
+                            .subList(from, Math.min(places.size(), from + GroupRecords.PENDING_MAX))
+                            .stream()
+                            .mapToLong(place -> place)
+                            .sorted()
+                            .toArray();
+            store.change(Kind.ACKNOWLEDGE, clockMillis.getAsLong(), some);
+            store.change(Kind.SKIP, some.length, state.next());
+        }
+    }
+
+    /** Moves the group's next new entry to the start of a later segment. */
+    void skipNew(long from, long to) {
+        long missed =
+                topic.knownIn(view.get()).map(known -> countBetween(known, from, to)).orElse(0L);
+        store.with(state -> store.change(Kind.SKIP, missed, to));
+    }
+
+    private static long countBetween(TopicMetadata known, long from, long to) {
+        long removed =
+                known.missedFrom(PackedPlace.position(from))
+                        - known.missedFrom(PackedPlace.position(to));
+        long lost =
+                known.segment(PackedPlace.segment(from))
+                        .map(segment -> segment.count().orElse(0) - PackedPlace.offset(from))
+                        .orElse(0L);
+        return removed + Math.max(0, lost);
+    }
+}
