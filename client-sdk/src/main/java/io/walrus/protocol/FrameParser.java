@@ -100,6 +100,27 @@ public final class FrameParser {
         return pending == null ? 0 : pending.length();
     }
 
+    /**
+     * The size of the incomplete frame with its length field, as far as it is known; 0 between
+     * frames.
+     */
+    int pendingFrameBytes() {
+        return pendingBytes() < LENGTH_BYTES ? pendingBytes() : LENGTH_BYTES + pending.getIntLE(0);
+    }
+
+    /** Frees the space that was allocated ahead for the rest of the incomplete frame. */
+    void trim() {
+        if (pending != null) {
+            pending = Buffer.buffer(pending.length()).appendBuffer(pending);
+        }
+    }
+
+    /** Drops the incomplete frame; the parser ignores what it is given from now on. */
+    void discard() {
+        refused = true;
+        pending = null;
+    }
+
     private int completePending(Buffer read, FrameHandler handler) {
         int at = 0;
         if (pending.length() < LENGTH_BYTES) {
@@ -125,8 +146,7 @@ public final class FrameParser {
         if (1 <= length && length <= frameBytesMax) {
             return true;
         }
-        refused = true;
-        pending = null;
+        discard();
         handler.onRefused(FrameRefused.of(length, frameBytesMax));
         return false;
     }

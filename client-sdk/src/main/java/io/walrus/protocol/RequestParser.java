@@ -41,6 +41,24 @@ public final class RequestParser implements FrameHandler {
         return frames.pendingBytes();
     }
 
+    /**
+     * The bytes that the incomplete request will have in all, as far as that is known; 0 if there
+     * is none.
+     */
+    public int pendingFrameBytes() {
+        return frames.pendingFrameBytes();
+    }
+
+    /** Shrinks the memory of the incomplete request to {@link #pendingBytes}. */
+    public void trim() {
+        frames.trim();
+    }
+
+    /** Drops the incomplete request; the parser ignores what it is given from now on. */
+    public void discard() {
+        frames.discard();
+    }
+
     /** Admits longer frames from now on, for a peer that has introduced itself. */
     public void raiseLimit(int frameBytesMax) {
         frames.raiseLimit(frameBytesMax);

@@ -453,7 +453,8 @@ final class NodeWiring {
                                 console.replicas()),
                         membership,
                         () -> access,
-                        peerToken()::equals);
+                        peerToken()::equals,
+                        memory);
         return services.tryComplete(open)
                 ? listenForClients(open)
                 : Future.failedFuture(stoppedEarly());

@@ -19,6 +19,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
@@ -164,6 +165,11 @@ final class RunningNodeStatus implements NodeStatus {
     @Override
     public Optional<DiskOutlook> diskOutlook() {
         return diskForecast.outlook();
+    }
+
+    @Override
+    public NodeMemory memory() {
+        return wiring.memory();
     }
 
     @Override

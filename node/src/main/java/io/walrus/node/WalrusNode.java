@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.util.Optional;
@@ -165,6 +166,10 @@ public final class WalrusNode {
     /** How the metadata cluster stands, as this node knows it. */
     public RaftStatus raftStatus() {
         return wiring.metadata().status();
+    }
+
+    NodeMemory memory() {
+        return wiring.memory();
     }
 
     /** What the cluster agrees on, as this node sees it. */

@@ -103,7 +103,13 @@ public final class SegmentReader {
                                         known.get(),
                                         () -> store.read(held, offset, entriesMax, bytesMax),
                                         List::isEmpty),
-                        new Command.Read(segment.topic(), segment.number(), offset, bytesMax),
+                        // A READ has no limit of entries, but returns the first one whatever its
+                        // size.
+                        new Command.Read(
+                                segment.topic(),
+                                segment.number(),
+                                offset,
+                                entriesMax == 1 ? 1 : bytesMax),
                         reply -> entriesOf(segment, known.get(), offset, reply, entriesMax));
         return unlessRemoved(held, entries);
     }

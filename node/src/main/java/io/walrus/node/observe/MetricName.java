@@ -111,6 +111,17 @@ enum MetricName {
             "",
             "Client connections that were closed because a request, the rest of a frame or the"
                     + " taking of replies took too long"),
+    MEMORY_LIMIT(
+            "memory.limit",
+            Type.GAUGE,
+            "bytes",
+            "Share of the memory budget for each `use`: see memoryBytesMax"),
+    MEMORY_USED("memory.used", Type.GAUGE, "bytes", "Memory that is reserved for each `use`"),
+    MEMORY_WAITING(
+            "memory.waiting",
+            Type.GAUGE,
+            "",
+            "Connections and requests that wait for memory of each `use`"),
     HTTP_CONNECTIONS("http.connections", Type.GAUGE, "", "Open connections of the HTTP port"),
     HTTP_CONNECTIONS_REFUSED(
             "http.connections.refused",

@@ -15,8 +15,10 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.StorageObserver;
+import io.walrus.node.task.NodeMemory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
@@ -86,6 +88,7 @@ public final class NodeMetrics implements StorageObserver {
         registerCluster();
         registerReplicas();
         registerDoors();
+        registerMemory();
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
@@ -140,6 +143,15 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.HTTP_CONNECTIONS_LATE, node -> node.httpConnections().lateOnes());
     }
 
+    private void registerMemory() {
+        for (NodeMemory.Use use : NodeMemory.Use.values()) {
+            Tags tags = Tags.of("use", use.name().toLowerCase(Locale.ROOT));
+            gauge(MetricName.MEMORY_LIMIT, tags, node -> node.memory().budget(use).limitBytes());
+            gauge(MetricName.MEMORY_USED, tags, node -> node.memory().budget(use).usedBytes());
+            gauge(MetricName.MEMORY_WAITING, tags, node -> node.memory().budget(use).waiting());
+        }
+    }
+
     private static double segmentsLed(NodeStatus node) {
         return node.view().topics().values().stream()
                 .map(topic -> topic.lastSegment())
@@ -167,7 +179,12 @@ public final class NodeMetrics implements StorageObserver {
     }
 
     private void gauge(MetricName name, ToDoubleFunction<NodeStatus> value) {
+        gauge(name, Tags.empty(), value);
+    }
+
+    private void gauge(MetricName name, Tags tags, ToDoubleFunction<NodeStatus> value) {
         Gauge.builder(name.id, status, value)
+                .tags(tags)
                 .description(name.help)
                 .baseUnit(name.unit.isEmpty() ? null : name.unit)
                 .strongReference(true)

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -70,6 +71,9 @@ public interface NodeStatus {
     default Optional<String> diskForecast() {
         return diskOutlook().flatMap(DiskOutlook::sentence);
     }
+
+    /** The memory budget. */
+    NodeMemory memory();
 
     /** Connections of the client port. */
     ConnectionCounts clientConnections();

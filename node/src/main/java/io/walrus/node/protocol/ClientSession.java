@@ -4,22 +4,27 @@ import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.peer.PeerOptions;
+import io.walrus.node.routing.ReplyMemory;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
-import io.walrus.protocol.Request;
-import io.walrus.protocol.RequestParser;
 import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A client connection, on its event loop.
  *
  * <p>Back-pressure: while too many requests or bytes are unanswered, or the peer does not read its
- * replies, the socket is not read and no further request is started.
+ * replies, the socket is not read and no further request is started. The same holds while the node
+ * has no memory for the connection's requests. A connection that stalls while it holds memory for
+ * which others wait is closed.
  */
 final class ClientSession {
 
@@ -29,17 +34,26 @@ final class ClientSession {
      */
     private static final long LINGER_MILLIS = 100;
 
+    /** A connection has stalled if it finishes no frame and moves few bytes for this long. */
+    static final long STALL_MILLIS = 1_000;
+
+    private static final int PROGRESS_BYTES_MIN = 64 << 10;
+
     private final NetSocket socket;
+    private final NettyChannel channel;
     private final Context context;
-    private final RequestParser parser;
+    private final RequestIntake intake;
+    private final ReplyAccount replies;
+    private final NodeMemory memory;
+    private final ConnectionCounts counts;
     private final RequestDispatcher dispatcher;
     private final ProtocolOptions options;
     private final Handler<Void> flushLater = ignored -> afterSettling();
 
-    /** All batches whose replies are not written yet, in the order of the requests. */
+    /** The batches that have started and whose replies are not written yet, in order. */
     private final Deque<RequestBatch> unanswered = new ArrayDeque<>();
 
-    /** The tail of {@link #unanswered} that is not begun yet. */
+    /** The batches that have not started yet. */
     private final Deque<RequestBatch> waiting = new ArrayDeque<>();
 
     private Verb.Group runningGroup = Verb.Group.READ_ONLY;
@@ -47,6 +61,21 @@ final class ClientSession {
     private int running;
     private int inFlightRequests;
     private long inFlightBytes;
+
+    /** The memory that the unanswered and the waiting batches hold. */
+    private long requestMemoryBytes;
+
+    /** The bytes that were written to the socket and that it has not sent yet. */
+    private long unsentBytes;
+
+    private boolean isWaitingForReplyMemory;
+
+    /**
+     * Further requests were dropped for lack of memory; it closes once the earlier ones are
+     * answered.
+     */
+    private boolean isShed;
+
     private boolean paused;
     private boolean closing;
     private boolean isPeer;
@@ -55,22 +84,37 @@ final class ClientSession {
     private long partialSinceNanos;
     private long unreadSinceNanos;
 
+    /** The time of the last read or check. */
+    private long latestNanos;
+
+    private boolean hasFinishedFrame;
+    private long progressBytes;
+    private long progressNanos;
+
     ClientSession(
             NetSocket socket,
             Context context,
             RequestDispatcher dispatcher,
             ProtocolOptions options,
+            NodeMemory memory,
+            ConnectionCounts counts,
             long nowNanos) {
         this.socket = socket;
+        this.channel = new NettyChannel(socket);
         this.context = context;
-        this.parser = new RequestParser(options.frameBytesMax());
+        this.intake =
+                new RequestIntake(options.frameBytesMax(), memory, context, this::afterSettling);
+        this.replies = dispatcher.replies();
+        this.memory = memory;
+        this.counts = counts;
         this.dispatcher = dispatcher;
         this.options = options;
         this.lastRequestNanos = nowNanos;
+        this.progressNanos = nowNanos;
         dispatcher.whenPeer(
                 () -> {
                     isPeer = true;
-                    parser.raiseLimit(PeerOptions.frameBytesMax(options.frameBytesMax()));
+                    intake.servePeer(PeerOptions.frameBytesMax(options.frameBytesMax()));
                 });
     }
 
@@ -78,30 +122,44 @@ final class ClientSession {
         if (closing) {
             return;
         }
-        List<Request> requests = parser.parse(read);
-        if (!requests.isEmpty()) {
-            lastRequestNanos = nowNanos;
-            partialSinceNanos = nowNanos;
-            enqueue(requests);
-            startWaiting();
-        } else if (parser.pendingBytes() <= read.length()) {
+        latestNanos = nowNanos;
+        if (intake.pendingBytes() == 0) {
             partialSinceNanos = nowNanos;
         }
+        intake.add(read);
+        startReceived();
         if (running == 0 && runningGroup == Verb.Group.APPEND) {
             // Consumers that these entries have woken are in the event loop's queue, and go first.
             context.runOnContext(flushLater);
+            applyPressure();
         } else {
-            flush();
+            afterSettling();
         }
-        applyPressure();
     }
 
-    private void enqueue(List<Request> requests) {
-        for (RequestBatch batch : RequestBatch.split(requests)) {
-            unanswered.add(batch);
+    /** Parses and starts what there is memory for; returns whether there was any request. */
+    private boolean startReceived() {
+        boolean hasRequests = false;
+        List<RequestBatch> batches;
+        while ((batches = intake.next(requestMemoryBytes)) != null) {
+            if (!batches.isEmpty()) {
+                hasRequests = true;
+                enqueue(batches);
+                startWaiting();
+            }
+        }
+        return hasRequests;
+    }
+
+    private void enqueue(List<RequestBatch> batches) {
+        lastRequestNanos = latestNanos;
+        partialSinceNanos = latestNanos;
+        hasFinishedFrame = true;
+        for (RequestBatch batch : batches) {
             waiting.add(batch);
             inFlightRequests += batch.size();
             inFlightBytes += batch.bytes;
+            requestMemoryBytes += batch.heldBytes();
         }
     }
 
@@ -111,7 +169,11 @@ final class ClientSession {
      */
     private void startWaiting() {
         while (!waiting.isEmpty() && mayStart(waiting.peek())) {
-            RequestBatch batch = waiting.poll();
+            RequestBatch batch = nextToStart();
+            unanswered.add(batch);
+            if (batch.hasOnlyLongPolls()) {
+                requestMemoryBytes -= batch.release();
+            }
             runningGroup = batch.group;
             hasShortReplies = batch.hasShortReplies();
             running++;
@@ -123,6 +185,23 @@ final class ClientSession {
         }
     }
 
+    /** The next batch, or as many of its reads as there is memory for. */
+    private RequestBatch nextToStart() {
+        RequestBatch batch = waiting.remove();
+        boolean isReads =
+                batch.group == Verb.Group.READ_ONLY || batch.group == Verb.Group.SHARED_CURSOR;
+        int count =
+                isReads && !isPeer && batch.size() > 1
+                        ? ReplyMemory.readsToStart(batch.requests, memory)
+                        : batch.size();
+        if (count == batch.size()) {
+            return batch;
+        }
+        List<RequestBatch> parts = batch.splitAfter(count);
+        waiting.addFirst(parts.get(1));
+        return parts.get(0);
+    }
+
     /** Short replies go out with the next ones; large ones show whether the peer takes them. */
     private void flushIfLarge() {
         if (!hasShortReplies) {
@@ -132,15 +211,43 @@ final class ClientSession {
 
     private boolean mayStart(RequestBatch batch) {
         if (running == 0) {
-            return RequestBatch.isPipelined(batch.group) || !socket.writeQueueFull();
+            return RequestBatch.isPipelined(batch.group)
+                    || !socket.writeQueueFull() && hasReplyMemory(batch);
         }
         return RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+    }
+
+    /**
+     * Reports such as TOPICS have no byte limit, so they cannot reserve memory. They wait while the
+     * replies that are unsent exceed the budget.
+     */
+    private boolean hasReplyMemory(RequestBatch batch) {
+        MemoryBudget budget = memory.budget(NodeMemory.Use.REPLIES);
+        if (isPeer || batch.group != Verb.Group.READ_ONLY || budget.freeBytes() >= 0) {
+            return true;
+        }
+        if (!isWaitingForReplyMemory) {
+            isWaitingForReplyMemory = true;
+            budget.reserveLater(
+                    0,
+                    true,
+                    () ->
+                            context.runOnContext(
+                                    turn -> {
+                                        isWaitingForReplyMemory = false;
+                                        afterSettling();
+                                    }));
+        }
+        return false;
     }
 
     private void settle(RequestBatch batch, int index, Reply reply) {
         batch.settle(index, reply);
         if (batch.isSettled()) {
             running--;
+            if (closing) {
+                batch.release();
+            }
         }
     }
 
@@ -150,7 +257,9 @@ final class ClientSession {
         }
         flushIfLarge();
         startWaiting();
-        flush();
+        do {
+            flush();
+        } while (intake.isBlocked() && startReceived());
         applyPressure();
     }
 
@@ -159,10 +268,13 @@ final class ClientSession {
         if (unanswered.isEmpty() || closing || !unanswered.element().hasReady()) {
             return;
         }
-        Buffer out = Buffer.buffer(hasShortReplies ? 32 : 256);
+        long readyBytes = unanswered.element().readyReplyBytes();
+        long writtenReplyBytes = 0;
+        Buffer out = Buffer.buffer((int) readyBytes + (hasShortReplies ? 32 : 256));
         boolean last = false;
         RequestBatch batch;
         while (!last && (batch = unanswered.peek()) != null) {
+            writtenReplyBytes += out.length() == 0 ? readyBytes : batch.readyReplyBytes();
             last = batch.writeReady(out);
             if (!batch.isWritten()) {
                 break;
@@ -170,25 +282,53 @@ final class ClientSession {
             unanswered.poll();
             inFlightRequests -= batch.size();
             inFlightBytes -= batch.bytes;
+            requestMemoryBytes -= batch.release();
         }
-        socket.write(out);
+        send(out);
+        replies.remove(writtenReplyBytes);
         if (last) {
             closeAfterReply();
         }
     }
 
+    private void send(Buffer out) {
+        int bytes = out.length();
+        unsentBytes += bytes;
+        replies.add(bytes);
+        socket.write(out)
+                .onComplete(
+                        sent -> {
+                            unsentBytes -= bytes;
+                            hasFinishedFrame = true;
+                            replies.remove(bytes);
+                        });
+    }
+
     private void applyPressure() {
+        if (intake.isOverflowing()) {
+            isShed = true;
+            intake.close();
+            counts.refused();
+        }
+        if (isShed && isQuiet() && !closing) {
+            refuseAndClose(
+                    ErrorCode.BUSY,
+                    "too many connections are waiting for memory on this node; try again later");
+        }
         boolean tooMuch =
                 inFlightRequests > options.inFlightRequestsMax()
                         || inFlightBytes > options.inFlightBytesMax();
-        boolean unread = socket.writeQueueFull();
-        if ((tooMuch || unread) && !paused && !closing) {
-            paused = true;
-            socket.pause();
-        } else if (paused && !unread && isHalfEmpty()) {
-            paused = false;
-            socket.resume();
+        boolean isHeldUp = socket.writeQueueFull() || intake.isBlocked();
+        if ((tooMuch || isHeldUp) && !paused && !closing) {
+            setPaused(true);
+        } else if (paused && !isHeldUp && isHalfEmpty()) {
+            setPaused(false);
         }
+    }
+
+    private void setPaused(boolean isPaused) {
+        paused = isPaused;
+        channel.setReading(!isPaused);
     }
 
     private boolean isHalfEmpty() {
@@ -217,23 +357,82 @@ final class ClientSession {
     }
 
     private void checkTime(long nowNanos) {
+        latestNanos = nowNanos;
+        if (paused) {
+            // The client is not to blame for the time in which the node does not read.
+            partialSinceNanos = nowNanos;
+            lastRequestNanos = nowNanos;
+        }
         if (socket.writeQueueFull()) {
             unreadSinceNanos = unreadSinceNanos == 0 ? nowNanos : unreadSinceNanos;
             if (isOver(unreadSinceNanos, options.slowReaderMillis(), nowNanos)) {
-                forgetRequests();
-                AbruptClose.of(socket);
+                closeAbruptly();
             }
-        } else if (parser.pendingBytes() > 0
-                && !paused
+        } else if (intake.pendingBytes() > 0
                 && isOver(partialSinceNanos, options.frameMillis(), nowNanos)) {
             refuseAndClose(
                     "the rest of a frame did not come within " + options.frameMillis() + " ms");
         } else if (options.idleMillis() > 0
                 && !isPeer
-                && unanswered.isEmpty()
+                && isQuiet()
                 && isOver(lastRequestNanos, options.idleMillis(), nowNanos)) {
             refuseAndClose("no request came within " + options.idleMillis() + " ms");
         }
+    }
+
+    /**
+     * Closes a connection that has stalled while it holds memory for which others wait. Call it
+     * several times in {@link #STALL_MILLIS}.
+     *
+     * @return true if it is closed now for this reason
+     */
+    boolean evictIfStalled(long nowNanos) {
+        if (closing || isPeer || !hasStalled(nowNanos) || !holdsWantedMemory()) {
+            return false;
+        }
+        if (isQuiet() && unsentBytes == 0) {
+            refuseAndClose(
+                    "the rest of a frame did not arrive while other clients were waiting for memory");
+        } else {
+            closeAbruptly();
+        }
+        return true;
+    }
+
+    private boolean hasStalled(long nowNanos) {
+        long movedBytes = intake.pendingBytes() + channel.bytesSentOfCurrentWrite();
+        if (hasFinishedFrame
+                || movedBytes - progressBytes >= PROGRESS_BYTES_MIN
+                || !isWaitingForClient()) {
+            hasFinishedFrame = false;
+            progressBytes = movedBytes;
+            progressNanos = nowNanos;
+        }
+        return isOver(progressNanos, STALL_MILLIS, nowNanos);
+    }
+
+    /**
+     * Whether it is up to the client to free the memory. That includes what it has pipelined behind
+     * a request that waits, since nothing else would free that in time.
+     */
+    private boolean isWaitingForClient() {
+        RequestBatch first = unanswered.peek();
+        return replies.bytes() > 0
+                || intake.pendingBytes() > 0 && !paused
+                || first != null
+                        && first.isAtLongPoll()
+                        && requestMemoryBytes > RequestBatch.SMALL_BYTES_MAX;
+    }
+
+    private boolean holdsWantedMemory() {
+        MemoryBudget requests = memory.budget(NodeMemory.Use.REQUESTS);
+        if (memory.budget(NodeMemory.Use.REPLIES).waiting() > 0 && replies.bytes() > 0) {
+            return true;
+        }
+        return requests.waiting() > 0
+                && (intake.holds(requests)
+                        || Stream.concat(unanswered.stream(), waiting.stream())
+                                .anyMatch(batch -> batch.holds(requests)));
     }
 
     private static boolean isOver(long sinceNanos, long limitMillis, long nowNanos) {
@@ -253,7 +452,12 @@ final class ClientSession {
 
     private void closeAfterReply() {
         forgetRequests();
-        context.owner().setTimer(LINGER_MILLIS, done -> AbruptClose.of(socket));
+        context.owner().setTimer(LINGER_MILLIS, done -> channel.closeAbruptly());
+    }
+
+    private void closeAbruptly() {
+        forgetRequests();
+        channel.closeAbruptly();
     }
 
     /** The connection is gone: nothing is begun any more; answers under way go nowhere. */
@@ -267,16 +471,20 @@ final class ClientSession {
     private void forgetRequests() {
         closing = true;
         dispatcher.leave();
+        // Requests that are still running keep their memory until they end.
+        unanswered.stream().filter(RequestBatch::isSettled).toList().forEach(RequestBatch::release);
+        waiting.forEach(RequestBatch::release);
         unanswered.clear();
         waiting.clear();
+        intake.close();
+        replies.close();
         if (paused) {
-            paused = false;
-            socket.resume();
+            setPaused(false);
         }
     }
 
     /** Nothing is under way and nothing waits to be written. */
     boolean isQuiet() {
-        return unanswered.isEmpty();
+        return unanswered.isEmpty() && waiting.isEmpty();
     }
 }

@@ -5,6 +5,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
+import io.walrus.node.routing.ReplyMemory;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -29,7 +32,7 @@ import java.util.function.Consumer;
  * requests of different groups never overlap. Replies come on the session's event loop.
  *
  * <p>A request is refused as {@code BUSY} beyond the limits that a connection has for unanswered
- * requests. Nothing blocks.
+ * requests. Within them, requests wait until the node has memory for them. Nothing blocks.
  */
 final class LocalSession {
 
@@ -51,6 +54,9 @@ final class LocalSession {
     private final Deque<Asked> waiting = new ArrayDeque<>();
 
     private RequestDispatcher dispatcher;
+    private NodeMemory memory;
+    private long inFlightBytes;
+    private boolean isWaitingForMemory;
     private boolean refusing;
     private Verb.Group runningGroup;
     private int running;
@@ -68,6 +74,7 @@ final class LocalSession {
                         context.runOnContext(
                                 turn -> {
                                     refusing = opened.failed();
+                                    memory = opened.failed() ? null : opened.result().memory();
                                     dispatcher =
                                             opened.failed()
                                                     ? null
@@ -152,12 +159,14 @@ final class LocalSession {
         }
         dispatcher.start(
                 new RequestBatch(Verb.Group.CHANGE, List.of(call.request())),
-                (index, reply) -> answer(call, reply),
+                (index, reply) -> deliver(call, reply),
                 () -> {});
     }
 
     private void startWaiting() {
-        while (!waiting.isEmpty() && mayStart(waiting.peek().batch())) {
+        while (!waiting.isEmpty()
+                && mayStart(waiting.peek().batch())
+                && (refusing || hasMemory(waiting.peek().batch()))) {
             Asked asked = waiting.poll();
             if (refusing) {
                 asked.calls().forEach(call -> answer(call, stopping()));
@@ -165,6 +174,7 @@ final class LocalSession {
             }
             runningGroup = asked.batch().group;
             running++;
+            inFlightBytes += asked.batch().heldBytes();
             dispatcher.start(
                     asked.batch(),
                     (index, reply) -> settle(asked, index, reply),
@@ -176,12 +186,45 @@ final class LocalSession {
         return running == 0 || RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
     }
 
+    /** Reserves the memory of the next batch, or arranges for it to start once there is some. */
+    private boolean hasMemory(RequestBatch batch) {
+        if (isWaitingForMemory || batch.heldBytes() > 0) {
+            return !isWaitingForMemory;
+        }
+        long bytes = batch.memoryFor(batch.bytes);
+        MemoryBudget granting = RequestIntake.tryReserve(memory, bytes, inFlightBytes);
+        if (granting != null) {
+            batch.hold(granting, bytes);
+            return true;
+        }
+        isWaitingForMemory = true;
+        MemoryBudget general = memory.budget(NodeMemory.Use.REQUESTS);
+        general.reserveLater(
+                bytes,
+                true,
+                () ->
+                        context.runOnContext(
+                                turn -> {
+                                    isWaitingForMemory = false;
+                                    batch.hold(general, bytes);
+                                    startWaiting();
+                                }));
+        return false;
+    }
+
     private void settle(Asked asked, int index, Reply reply) {
         asked.batch().settle(index, reply);
         if (asked.batch().isSettled()) {
             running--;
+            inFlightBytes -= asked.batch().release();
         }
-        answer(asked.calls().get(index), reply);
+        deliver(asked.calls().get(index), reply);
+    }
+
+    /** From here on the reply is in the caller's memory, not in the node's. */
+    private void deliver(Call call, Reply reply) {
+        dispatcher.replies().remove(ReplyMemory.bytesOf(reply));
+        answer(call, reply);
     }
 
     private void answer(Call call, Reply reply) {

@@ -12,6 +12,7 @@ import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.Router;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.ErrorCode;
 import java.util.HashSet;
 import java.util.Set;
@@ -26,6 +27,7 @@ import java.util.function.Supplier;
  */
 public final class ProtocolVerticle extends VerticleBase {
 
+    private static final System.Logger LOG = System.getLogger(ProtocolVerticle.class.getName());
     private static final long CHECKS_PER_LIMIT = 4;
 
     private final ProtocolOptions options;
@@ -97,15 +99,25 @@ public final class ProtocolVerticle extends VerticleBase {
         if (options.idleMillis() > 0) {
             shortest = Math.min(shortest, options.idleMillis());
         }
-        return Math.max(1, Math.min(1_000, shortest / CHECKS_PER_LIMIT));
+        return Math.max(1, Math.min(ClientSession.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
     }
 
     private void checkTimes() {
         long now = clockNanos.getAsLong();
+        int evicted = 0;
         for (ClientSession session : sessions) {
             if (session.isLate(now)) {
                 counts.late();
+            } else if (session.evictIfStalled(now)) {
+                counts.late();
+                evicted++;
             }
+        }
+        if (evicted > 0) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "closed {0} stalled client connection(s), because other clients were waiting for their memory; if those clients are merely slow, raise the heap or memoryBytesMax",
+                    evicted);
         }
     }
 
@@ -115,7 +127,8 @@ public final class ProtocolVerticle extends VerticleBase {
             NodeReports reports,
             MembershipChanges membership,
             Supplier<AccessRules> access,
-            Predicate<String> peerTokens) {
+            Predicate<String> peerTokens,
+            NodeMemory memory) {
         boolean isPeerToken(String token) {
             return peerTokens.test(token);
         }
@@ -130,6 +143,8 @@ public final class ProtocolVerticle extends VerticleBase {
                         context,
                         new RequestDispatcher(context, services, new AccessGate(services.access())),
                         options,
+                        services.memory(),
+                        counts,
                         clockNanos.getAsLong());
         sessions.add(session);
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));

@@ -1,6 +1,8 @@
 package io.walrus.node.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.routing.ReplyMemory;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
@@ -26,22 +28,42 @@ final class RequestBatch {
 
     private static final int APPENDS_MAX = 4_096;
 
+    /** An entry is in memory as it was received, as it is stored, and as it is replicated. */
+    static final int COPIES = 3;
+
+    /** The memory up to which the unanswered requests of a connection count as small. */
+    static final int SMALL_BYTES_MAX = 64 << 10;
+
+    /** The objects that represent a request, or an entry in it. */
+    private static final int OBJECT_BYTES = 128;
+
     final Verb.Group group;
     final List<Request> requests;
     final long bytes;
     private final Reply[] replies;
     private int settled;
     private int written;
+    private final int entries;
+    private MemoryBudget budget;
+    private long heldBytes;
 
     RequestBatch(Verb.Group group, List<Request> requests) {
         this.group = group;
         this.requests = requests;
         this.replies = new Reply[requests.size()];
         long sum = 0;
+        int count = 0;
         for (Request request : requests) {
-            sum += request instanceof Command command ? command.entryBytes() : 0;
+            if (request instanceof Command command) {
+                List<Buffer> payloads = command.entries();
+                count += payloads.size();
+                for (int i = 0; i < payloads.size(); i++) {
+                    sum += payloads.get(i).length();
+                }
+            }
         }
         this.bytes = sum;
+        this.entries = count;
     }
 
     /** Divides requests into batches, in their order. */
@@ -82,6 +104,55 @@ final class RequestBatch {
 
     private static Request unpinned(Request request) {
         return request instanceof Command command ? command.unpinned() : request;
+    }
+
+    /** Divides a batch that has not started after that many requests; the rest holds its memory. */
+    List<RequestBatch> splitAfter(int count) {
+        var rest = new RequestBatch(group, List.copyOf(requests.subList(count, size())));
+        rest.hold(budget, heldBytes);
+        return List.of(new RequestBatch(group, requests.subList(0, count)), rest);
+    }
+
+    /** The memory that the batch needs until it is answered, if it has that many bytes. */
+    long memoryFor(long wireBytes) {
+        return COPIES * wireBytes + (long) OBJECT_BYTES * (size() + entries);
+    }
+
+    /** Takes over a reservation, until {@link #release}. */
+    void hold(MemoryBudget reservedIn, long reservedBytes) {
+        budget = reservedIn;
+        heldBytes = reservedBytes;
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    boolean holds(MemoryBudget other) {
+        return heldBytes > 0 && budget == other;
+    }
+
+    /** Releases its memory, if it still holds any, and returns how much that was. */
+    long release() {
+        long released = heldBytes;
+        heldBytes = 0;
+        if (released > 0) {
+            budget.release(released);
+        }
+        return released;
+    }
+
+    /** Whether a request that may wait for entries is the next to be answered. */
+    boolean isAtLongPoll() {
+        return written < size() && isLongPoll(requests.get(written));
+    }
+
+    boolean hasOnlyLongPolls() {
+        return isAtLongPoll() && requests.stream().allMatch(RequestBatch::isLongPoll);
+    }
+
+    private static boolean isLongPoll(Request request) {
+        return request instanceof Command command && command.waitMillis() > 0;
     }
 
     /** Whether batches of that group may run together. */
@@ -128,6 +199,15 @@ final class RequestBatch {
     /** Whether the next reply can be written. */
     boolean hasReady() {
         return written < replies.length && replies[written] != null;
+    }
+
+    /** The memory of the replies that can be written now. */
+    long readyReplyBytes() {
+        long sum = 0;
+        for (int i = written; group != Verb.Group.APPEND && i < size() && replies[i] != null; i++) {
+            sum += ReplyMemory.bytesOf(replies[i]);
+        }
+        return sum;
     }
 
     boolean isWritten() {

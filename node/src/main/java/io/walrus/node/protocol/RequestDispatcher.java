@@ -5,7 +5,9 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.NodeReports;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
@@ -35,6 +37,7 @@ final class RequestDispatcher {
     private final ProtocolVerticle.Services services;
     private final Router router;
     private final NodeReports reports;
+    private final ReplyAccount replies;
     private Runnable whenPeer = () -> {};
 
     /** The connection introduced itself as another node's; touched on the event loop only. */
@@ -52,6 +55,7 @@ final class RequestDispatcher {
     private volatile boolean isLeft;
 
     RequestDispatcher(Context context, ProtocolVerticle.Services services, AccessGate gate) {
+        this.replies = new ReplyAccount(services.memory().budget(NodeMemory.Use.REPLIES));
         this.context = context;
         this.services = services;
         this.gate = gate;
@@ -64,6 +68,11 @@ final class RequestDispatcher {
      */
     void whenPeer(Runnable callback) {
         whenPeer = callback;
+    }
+
+    /** Each reply is added here when it is produced; the session removes it when it is sent. */
+    ReplyAccount replies() {
+        return replies;
     }
 
     /** The connection is closed: requests in flight take no entries for it any more. */
@@ -154,13 +163,21 @@ final class RequestDispatcher {
             router.askInOrder(
                     requests.stream().map(Command.OnTopic.class::cast).toList(),
                     () -> !isLeft,
-                    (reply, index) -> hop(() -> settle.settle(index, reply), afterwards));
+                    (reply, index) -> deliver(index, reply, settle, afterwards));
             return;
         }
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
-            ask(requests.get(i), reply -> hop(() -> settle.settle(index, reply), afterwards));
+            ask(requests.get(i), reply -> deliver(index, reply, settle, afterwards));
         }
+    }
+
+    private void deliver(int index, Reply reply, Settle settle, Runnable afterwards) {
+        long bytes = ReplyMemory.bytesOf(reply);
+        if (bytes > 0) {
+            replies.add(bytes);
+        }
+        hop(() -> settle.settle(index, reply), afterwards);
     }
 
     private void hop(Runnable settle, Runnable afterwards) {
@@ -227,6 +244,7 @@ final class RequestDispatcher {
         if (services.isPeerToken(token)) {
             isPeer = true;
             gate = new AccessGate(AccessRules::open);
+            replies.moveTo(services.memory().budget(NodeMemory.Use.PEERS));
             whenPeer.run();
             return Reply.ok();
         }

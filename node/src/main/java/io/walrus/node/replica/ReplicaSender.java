@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Reply;
@@ -16,7 +17,9 @@ import java.util.function.LongConsumer;
  * Sends the entries of one open segment to one of its other replicas, in order.
  *
  * <p>Entries go out as they are written. A replica that is slow, or comes back, is fed from the
- * leader's log until it has caught up, so that memory for it is bounded.
+ * leader's log until it has caught up, so that memory for it is bounded. All senders of a node
+ * share one budget. Each may always have one write in flight, and otherwise no more than the budget
+ * has left, so that a replica that hangs does not stop the others.
  *
  * <p>Any thread; the lock guards what was sent and is not held while the log is read.
  */
@@ -48,6 +51,7 @@ final class ReplicaSender {
     private final Scheduler scheduler;
     private final Retry retry;
     private final FailureLog log;
+    private final MemoryBudget budget;
 
     /** The end of what was written, of what was sent, and of what is stored there. */
     private long end;
@@ -78,7 +82,13 @@ final class ReplicaSender {
     /**
      * @param stored told how many entries the replica has in a row
      */
-    ReplicaSender(Line line, LongConsumer stored, Scheduler scheduler, FailureLog log) {
+    ReplicaSender(
+            Line line,
+            LongConsumer stored,
+            Scheduler scheduler,
+            FailureLog log,
+            MemoryBudget budget) {
+        this.budget = budget;
         this.line = line;
         this.stored = stored;
         this.scheduler = scheduler;
@@ -99,7 +109,7 @@ final class ReplicaSender {
             if (isClosed) {
                 return;
             }
-            if (!isBehind && inFlightBytes <= IN_FLIGHT_BYTES_MAX) {
+            if (!isBehind && inFlightBytes <= inFlightBytesMax()) {
                 send(offset, entries, bytes);
                 return;
             }
@@ -108,12 +118,17 @@ final class ReplicaSender {
         catchUp();
     }
 
+    private long inFlightBytesMax() {
+        return Math.max(0, Math.min(IN_FLIGHT_BYTES_MAX, budget.freeBytes()));
+    }
+
     /** Under the lock, which keeps the order. */
     private void send(long offset, List<Buffer> entries, long bytes) {
         int now = attempt;
         next = offset + entries.size();
         long to = next;
         inFlightBytes += bytes;
+        budget.reserve(bytes);
         line.send(offset, entries).onComplete(result -> answered(now, offset, to, bytes, result));
     }
 
@@ -126,6 +141,7 @@ final class ReplicaSender {
         long has = result.result() instanceof Reply.Place place ? place.offset() : -1;
         boolean isConfirmed;
         boolean isOpen;
+        budget.release(bytes);
         synchronized (this) {
             inFlightBytes -= bytes;
             isConfirmed = has >= to && from <= confirmed;
@@ -185,7 +201,7 @@ final class ReplicaSender {
                 isBehind = false;
                 return;
             }
-            if (inFlightBytes > IN_FLIGHT_BYTES_MAX / 2) {
+            if (inFlightBytes > inFlightBytesMax() / 2) {
                 return;
             }
             isReading = true;

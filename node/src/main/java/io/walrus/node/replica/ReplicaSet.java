@@ -11,6 +11,7 @@ import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
@@ -62,7 +63,8 @@ final class ReplicaSet implements ReplicaFeed {
             SegmentMetadata known,
             DurableQuorum quorum,
             ReplicaStore log,
-            ReplicaLinks links) {
+            ReplicaLinks links,
+            MemoryBudget budget) {
         this.segment = segment;
         this.known = known;
         this.quorum = quorum;
@@ -78,7 +80,8 @@ final class ReplicaSet implements ReplicaFeed {
                                 new LineTo(replica.node()),
                                 count -> quorum.durable(replica.node(), count),
                                 clock,
-                                failuresOf(segment.toString(), replica)));
+                                failuresOf(segment.toString(), replica),
+                                budget));
                 cursorFailures.put(
                         replica, failuresOf("the shared cursor of " + segment.topic(), replica));
             }

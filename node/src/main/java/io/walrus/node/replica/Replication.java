@@ -18,6 +18,7 @@ import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
@@ -43,6 +44,7 @@ public final class Replication implements Replicas {
     private final Supplier<Set<Integer>> liveNodes;
     private final PeerLinks peers;
     private final Stalls stalls;
+    private final MemoryBudget budget;
     private final ReplicaLinks links;
     private final SegmentCopier copier;
     private final ReplicaRequests requests;
@@ -64,7 +66,9 @@ public final class Replication implements Replicas {
             PeerLinks peers,
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,
-            Stalls stalls) {
+            Stalls stalls,
+            MemoryBudget budget) {
+        this.budget = budget;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -145,7 +149,13 @@ public final class Replication implements Replicas {
                         segment,
                         one ->
                                 new ReplicaSet(
-                                        self.nodeId(), one, known, quorum, store.replicas(), links))
+                                        self.nodeId(),
+                                        one,
+                                        known,
+                                        quorum,
+                                        store.replicas(),
+                                        links,
+                                        budget))
                 : ReplicaFeed.NONE;
     }
 

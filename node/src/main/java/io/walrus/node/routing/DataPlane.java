@@ -82,7 +82,15 @@ public final class DataPlane {
 
         var reads = new SegmentReader(self, metadata, store, peers);
         this.replication =
-                new Replication(self, metadata, store, peers, liveNodes, scheduler, stalls);
+                new Replication(
+                        self,
+                        metadata,
+                        store,
+                        peers,
+                        liveNodes,
+                        scheduler,
+                        stalls,
+                        memory.budget(NodeMemory.Use.REPLICATION));
         var cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
         this.rollover =
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
@@ -131,6 +139,7 @@ public final class DataPlane {
                         replication.requests(),
                         sizes,
                         retention,
+                        new ReplyMemory(memory),
                         clockNanos);
 
         var replicaMonitor =

@@ -240,7 +240,7 @@ final class RequestForwarder {
         if (reply instanceof Reply.Err err
                 && err.code() == ErrorCode.NO_TOPIC
                 && hasTime(request)) {
-            waiting.add(request);
+            waiting.add(ReplyMemory.release(request));
         } else {
             answer(request, reply);
         }
@@ -269,7 +269,8 @@ final class RequestForwarder {
 
     private void refuseOrWait(RoutedRequest request, Reply.Err err) {
         if (request.isRetriedAfter(err) && hasTime(request)) {
-            waiting.add(err.code().mayHaveHappened() ? request.perhapsDone() : request);
+            RoutedRequest unreserved = ReplyMemory.release(request);
+            waiting.add(err.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
         } else {
             request.answer().accept(err);
         }

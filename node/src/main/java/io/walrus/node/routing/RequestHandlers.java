@@ -47,6 +47,7 @@ final class RequestHandlers {
     private final RequestForwarder forwarder;
     private final LongTakes longTakes;
     private final LongPolls longPolls;
+    private final ReplyMemory replyMemory;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
     RequestHandlers(
@@ -64,7 +65,9 @@ final class RequestHandlers {
             ReplicaRequests replicas,
             TopicSizes sizes,
             RetentionMonitor retention,
+            ReplyMemory replyMemory,
             LongSupplier clockNanos) {
+        this.replyMemory = replyMemory;
         this.metadata = metadata;
         this.changes = changes;
         this.longPolls = longPolls;
@@ -219,6 +222,10 @@ final class RequestHandlers {
     }
 
     void run(RoutedRequest request) {
+        replyMemory.admit(request, this::runAdmitted);
+    }
+
+    private void runAdmitted(RoutedRequest request) {
         Command.OnTopic command = request.command();
         ClusterMetadata view = metadata.view();
         Optional<TopicMetadata> topic = view.topic(command.topic());

@@ -68,6 +68,11 @@ record RoutedRequest(
         return new RoutedRequest(other, pin, isForwarded, nowNanos, isConnected, otherAnswer);
     }
 
+    /** The same request with another command and another receiver of its reply. */
+    RoutedRequest with(Command.OnTopic other, Consumer<Reply> otherAnswer) {
+        return new RoutedRequest(other, pin, isForwarded, deadlineNanos, isConnected, otherAnswer);
+    }
+
     /** The same request, with something to do behind its reply. */
     RoutedRequest andThen(Runnable after) {
         return new RoutedRequest(

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -101,6 +102,11 @@ final class FakeNodeStatus implements NodeStatus {
     @Override
     public DiskSpace disk() {
         return new DiskSpace(1, 2);
+    }
+
+    @Override
+    public NodeMemory memory() {
+        return new NodeMemory(16 << 20, 1 << 20);
     }
 
     @Override

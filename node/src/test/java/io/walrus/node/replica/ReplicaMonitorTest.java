@@ -19,6 +19,7 @@ import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
@@ -64,7 +65,8 @@ final class ReplicaMonitorTest {
                         peers,
                         () -> live,
                         scheduler,
-                        new Stalls(scheduler));
+                        new Stalls(scheduler),
+                        new MemoryBudget(64 << 20));
         var rollover =
                 new Rollover(
                         SELF,

@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ final class ReplicaSenderTest {
     private final List<Buffer> replica = new ArrayList<>();
     private final Deque<Runnable> network = new ArrayDeque<>();
     private final ManualScheduler scheduler = new ManualScheduler();
+    private final MemoryBudget budget = new MemoryBudget(64 << 20);
     private long told;
 
     private boolean isDown;
@@ -37,7 +39,8 @@ final class ReplicaSenderTest {
                     new Wire(),
                     count -> told = Math.max(told, count),
                     scheduler,
-                    new FailureLog(() -> "sending"));
+                    new FailureLog(() -> "sending"),
+                    budget);
 
     @Test
     void entriesGoOutAsTheyAreWritten() {
@@ -48,6 +51,19 @@ final class ReplicaSenderTest {
         assertThat(replica).isEqualTo(log);
         assertThat(told).isEqualTo(5);
         assertThat(sender.silentNanos()).isZero();
+    }
+
+    @Test
+    void sendsOneWriteAtATimeWhileOtherSendersHoldTheBudget() {
+        budget.reserve(budget.limitBytes());
+        write(3);
+        write(2);
+        assertThat(network).hasSize(1);
+
+        deliver();
+
+        assertThat(replica).isEqualTo(log);
+        assertThat(budget.freeBytes()).isZero();
     }
 
     @Test

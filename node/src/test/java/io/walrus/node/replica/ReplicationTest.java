@@ -14,6 +14,7 @@ import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stalls;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +50,8 @@ final class ReplicationTest {
                             null,
                             () -> Set.of(1),
                             new ManualScheduler(),
-                            new Stalls(new ManualScheduler()));
+                            new Stalls(new ManualScheduler()),
+                            new MemoryBudget(64 << 20));
             TopicMetadata topic = metadata.view().topic("events").orElseThrow();
             StoredSegment segment = StoredSegment.of(topic, 1);
             assertThat(move(replication, segment)).isCompletedExceptionally();
