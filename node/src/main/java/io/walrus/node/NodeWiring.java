@@ -31,6 +31,7 @@ import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Verb;
 import io.walrus.text.HostPort;
@@ -44,6 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -68,6 +70,7 @@ final class NodeWiring {
     private final WriteGate leasedWrites;
     private final NodeFolders folders;
     private final NodeMemory memory;
+    private final OutOfMemoryWatch outOfMemory;
     private final Deque<String> deployments = new ArrayDeque<>();
     private final Deque<String> listenerDeployments = new ArrayDeque<>();
     private final Promise<ProtocolVerticle.Services> services = Promise.promise();
@@ -106,12 +109,17 @@ final class NodeWiring {
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
         this.memory = new NodeMemory(options.memoryBytes(), options.frameBytesMax());
+        this.outOfMemory = new OutOfMemoryWatch(vertx);
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
     }
 
-    Future<Void> start() {
+    /**
+     * @param onOutOfMemory must stop the node
+     */
+    Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
+        outOfMemory.start();
         return tls.start()
                 .compose(read -> readTokens())
                 .compose(read -> folders.check())
@@ -124,7 +132,8 @@ final class NodeWiring {
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> startRouting())
                 .compose(routing -> openForThisProcess())
-                .compose(opened -> openClientPort());
+                .compose(opened -> openClientPort())
+                .onSuccess(serving -> outOfMemory.whenCaught(onOutOfMemory));
     }
 
     /** Connections that are open go on with the certificates they were made with. */
@@ -278,7 +287,7 @@ final class NodeWiring {
                         tls.forServer(),
                         clientConnections,
                         clockNanos);
-        return vertx.deployVerticle(listener, new DeploymentOptions())
+        return vertx.deployVerticle(outOfMemory.watched(listener), new DeploymentOptions())
                 .onSuccess(
                         id -> {
                             listeners.add(listener);
@@ -353,8 +362,9 @@ final class NodeWiring {
         return Math.max(1, options.rpcTimeoutMillis() / PROPOSALS_PER_RPC);
     }
 
-    private void tellFailure(Throwable cause) {
+    void tellFailure(Throwable cause) {
         if (cause != null) {
+            OutOfMemory.check(cause);
             failure.tryFail(cause);
         }
     }
@@ -476,7 +486,9 @@ final class NodeWiring {
     }
 
     private Future<String> deploy(Deployable verticle, ThreadingModel model) {
-        return vertx.deployVerticle(verticle, new DeploymentOptions().setThreadingModel(model))
+        return vertx.deployVerticle(
+                        outOfMemory.watched(verticle),
+                        new DeploymentOptions().setThreadingModel(model))
                 .onSuccess(deployments::push);
     }
 
@@ -488,6 +500,7 @@ final class NodeWiring {
             plane.maintenance().stopWaiting();
         }
         tls.stop();
+        outOfMemory.stop();
         vertx.cancelTimer(diskTimer);
         if (tokens != null) {
             tokens.stop();

@@ -37,6 +37,9 @@ public final class WalrusNode {
     private final NodeOptions options;
     private final AtomicReference<Life> life = new AtomicReference<>(Life.NEW);
 
+    /** The stop that the node began by itself, if it did. */
+    private volatile Future<Void> ownStop = Future.succeededFuture();
+
     /**
      * @param isAddressNew whether no member can ever have had this node's address
      */
@@ -60,7 +63,7 @@ public final class WalrusNode {
                     new IllegalStateException(
                             "a node starts once; create another one on the same directory"));
         }
-        return wiring.start()
+        return wiring.start(this::stopAfter)
                 .map(this)
                 .recover(
                         failure -> {
@@ -76,7 +79,7 @@ public final class WalrusNode {
      */
     public Future<Void> stop() {
         if (life.getAndSet(Life.STOPPED) != Life.STARTED) {
-            return Future.succeededFuture();
+            return ownStop;
         }
         // Without a context: a caller that closes Vert.x next would wait for a thread that has
         // ended.
@@ -87,9 +90,16 @@ public final class WalrusNode {
 
     /** Like {@link #stop}, and leaves it to the others to notice: for when they stop too. */
     Future<Void> stopAtOnce() {
-        return life.getAndSet(Life.STOPPED) == Life.STARTED
-                ? wiring.stop()
-                : Future.succeededFuture();
+        return life.getAndSet(Life.STOPPED) == Life.STARTED ? wiring.stop() : ownStop;
+    }
+
+    /** Any work may have been left half done, so the node does not even hand over its topics. */
+    private void stopAfter(OutOfMemoryError error) {
+        try {
+            ownStop = stopAtOnce().otherwiseEmpty();
+        } finally {
+            wiring.tellFailure(error);
+        }
     }
 
     /**
@@ -103,8 +113,9 @@ public final class WalrusNode {
     /**
      * Fails, with the cause, when a part of the node has stopped by itself: a damaged disk under
      * the metadata, a state that differs from the other nodes', or the node was removed from its
-     * cluster while it was cut off. Nothing is acknowledged any more then; stop the node. Never
-     * completes otherwise.
+     * cluster while it was cut off. Nothing is acknowledged any more then; stop the node. Also
+     * fails, with the {@link OutOfMemoryError}, when the node has run out of memory; it then stops
+     * by itself, and {@link #stop} waits for that. Never completes otherwise.
      */
     public Future<Void> failure() {
         return wiring.failure();

@@ -51,7 +51,7 @@ final class ModuleMap {
             cli                     : client protocol text cli.load
 
             node.observe            : node.task text node.group node.storage metadata metadata.raft wal
-            node.console            : node.observe protocol
+            node.console            : node.task node.observe protocol
             node.options            : text
             node.access             : protocol text
             node.task               : wal.time
@@ -68,7 +68,7 @@ final class ModuleMap {
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
-            node.logging            :
+            node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node                    : node.task node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
             node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text

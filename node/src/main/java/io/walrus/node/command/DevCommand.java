@@ -126,6 +126,7 @@ final class DevCommand implements Callable<Integer> {
     private int play(LocalCluster cluster, Path dir, Deque<Runnable> stops) {
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(() -> stops.forEach(Runnable::run), "walrus-stop"));
+        OutOfMemoryExit.install();
         err.println("starting three nodes in " + dir);
         try {
             cluster.start()

@@ -212,6 +212,7 @@ class NodeCommand implements Callable<Integer> {
             Duration warmUpMax,
             Duration pollMax,
             long startedNanos) {
+        OutOfMemoryExit.install();
         WalrusNode node = WalrusNode.create(vertx, options);
         var stopped = new CountDownLatch(1);
         try {

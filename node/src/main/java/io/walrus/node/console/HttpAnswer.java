@@ -5,6 +5,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.task.OutOfMemory;
 import java.util.OptionalLong;
 
 /**
@@ -40,6 +41,7 @@ final class HttpAnswer {
     }
 
     void failed(Throwable cause) {
+        OutOfMemory.check(cause);
         LOG.log(System.Logger.Level.WARNING, "no answer for {0}: {1}", request.path(), cause);
         problem(500, "this node cannot tell at the moment; its log says why");
     }

@@ -5,9 +5,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import io.walrus.node.task.OutOfMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +36,7 @@ public final class NodeLogging {
         var context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
         warnOnStandardError(context);
+        watchForOutOfMemory(context);
     }
 
     /** For a context that is not configured yet. */
@@ -53,6 +57,23 @@ public final class NodeLogging {
         var context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
         start(context, file, Level.INFO, Level.WARN);
+        watchForOutOfMemory(context);
+    }
+
+    /** Vert.x, Netty and the Raft library catch errors on their threads, and only log them. */
+    private static void watchForOutOfMemory(LoggerContext context) {
+        var watch =
+                new UnsynchronizedAppenderBase<ILoggingEvent>() {
+                    @Override
+                    protected void append(ILoggingEvent event) {
+                        if (event.getThrowableProxy() instanceof ThrowableProxy logged) {
+                            OutOfMemory.check(logged.getThrowable());
+                        }
+                    }
+                };
+        watch.setContext(context);
+        watch.start();
+        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(watch);
     }
 
     private static void start(

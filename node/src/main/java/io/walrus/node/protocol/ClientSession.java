@@ -9,6 +9,7 @@ import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
@@ -298,6 +299,7 @@ final class ClientSession {
         socket.write(out)
                 .onComplete(
                         sent -> {
+                            OutOfMemory.check(sent.cause());
                             unsentBytes -= bytes;
                             hasFinishedFrame = true;
                             replies.remove(bytes);

@@ -13,6 +13,7 @@ import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import java.util.HashSet;
 import java.util.Set;
@@ -149,7 +150,11 @@ public final class ProtocolVerticle extends VerticleBase {
         sessions.add(session);
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));
         socket.drainHandler(drained -> session.onDrain());
-        socket.exceptionHandler(reset -> socket.close());
+        socket.exceptionHandler(
+                failure -> {
+                    OutOfMemory.check(failure);
+                    socket.close();
+                });
         socket.closeHandler(
                 closed -> {
                     counts.closed();

@@ -2,6 +2,7 @@ package io.walrus.node.segment;
 
 import io.walrus.metadata.Outcome;
 import io.walrus.node.storage.SegmentStateException;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
@@ -15,6 +16,7 @@ public final class Refusals {
     private Refusals() {}
 
     public static Reply.Err of(Throwable failure) {
+        OutOfMemory.check(failure);
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null
                         ? failure.getCause()

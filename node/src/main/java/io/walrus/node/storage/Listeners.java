@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.OutOfMemory;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -29,6 +30,7 @@ final class Listeners {
 
     /** Never throws itself. */
     void threw(Throwable thrown) {
+        OutOfMemory.check(thrown);
         if (!hasThrown.compareAndSet(false, true)) {
             return;
         }

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalObserver;
 import java.util.function.LongConsumer;
 
@@ -26,6 +27,7 @@ final class ObservedEngine implements WalObserver {
 
     @Override
     public void failed(Throwable cause) {
+        OutOfMemory.check(cause);
         observer.failed(cause);
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalException;
 import java.util.concurrent.CompletionException;
 
@@ -25,6 +26,7 @@ final class StorageFailures {
     }
 
     static AppendOutcome outcomeOf(Throwable failure) {
+        OutOfMemory.check(failure);
         Throwable cause = causeOf(failure);
         if (cause instanceof WalException refused && !refused.mayHaveHappened()) {
             boolean passes =

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.Wal;
 
 /**
@@ -38,11 +39,12 @@ public final class StorageVerticle extends VerticleBase {
 
     private void execute(Runnable work) {
         pool.executeBlocking(
-                () -> {
-                    work.run();
-                    return null;
-                },
-                false);
+                        () -> {
+                            work.run();
+                            return null;
+                        },
+                        false)
+                .onFailure(OutOfMemory::check);
     }
 
     @Override

@@ -92,6 +92,7 @@ public final class MemoryBudget {
             try {
                 next.granted().run();
             } catch (RuntimeException | Error thrown) {
+                OutOfMemory.check(thrown);
                 LOG.log(System.Logger.Level.ERROR, "a task that waited for memory failed", thrown);
             }
             next = nextToRun();

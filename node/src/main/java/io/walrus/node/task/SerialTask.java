@@ -66,6 +66,7 @@ public final class SerialTask {
         try {
             return round.get().toCompletableFuture();
         } catch (RuntimeException | Error thrown) {
+            OutOfMemory.check(thrown);
             LOG.log(System.Logger.Level.ERROR, "a background task failed", thrown);
             return CompletableFuture.completedFuture(null);
         }

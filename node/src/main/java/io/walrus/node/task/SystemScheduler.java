@@ -60,6 +60,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         try {
             work.run();
         } catch (RuntimeException | Error thrown) {
+            OutOfMemory.check(thrown);
             LOG.log(System.Logger.Level.ERROR, "a timer task failed", thrown);
         }
     }
