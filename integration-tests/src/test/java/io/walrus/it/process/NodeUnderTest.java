@@ -139,11 +139,11 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
-    int clientPort() {
+    public int clientPort() {
         return portOf(CLIENTS);
     }
 
-    int raftPort() {
+    public int raftPort() {
         return portOf(RAFT);
     }
 
