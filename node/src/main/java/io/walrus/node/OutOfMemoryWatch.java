@@ -21,7 +21,10 @@ final class OutOfMemoryWatch {
     private final Vertx vertx;
     private final HeapProbe probe = new HeapProbe(true);
     private volatile @Nullable OutOfMemoryError error;
+
+    @SuppressWarnings("UnnecessaryLambda") // The same instance must be added and removed.
     private final Consumer<OutOfMemoryError> listener = caught -> error = caught;
+
     private volatile long timer = -1;
 
     OutOfMemoryWatch(Vertx vertx) {
