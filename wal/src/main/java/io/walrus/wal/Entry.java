@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
  * @param offset its place in the topic, 0-based, dense
  * @param timestampMillis wall-clock time of its append, milliseconds since 1970; entries of one
  *     batch share it
- * @param payload its bytes, read-only, from position 0 to its limit; may be a view that stays valid
- *     after the log is closed
+ * @param payload its bytes, read-only, from position 0 to its limit; a copy that stays valid after
+ *     the topic is deleted or the log is closed
  */
 public record Entry(long offset, long timestampMillis, ByteBuffer payload) {
 

@@ -2,7 +2,7 @@ package io.walrus.wal;
 
 import java.nio.ByteBuffer;
 
-/** Sees entries in place, one after the other: {@link Wal#visit}. */
+/** Sees entries one after the other, in a buffer that is reused: {@link Wal#visit}. */
 @FunctionalInterface
 public interface EntryVisitor {
 

@@ -5,7 +5,8 @@ import java.util.Objects;
 
 /**
  * How much of a topic is kept. Whole files are dropped from the front once everything in them is
- * beyond a limit; the file that is being written stays.
+ * beyond a limit. Above 4 MiB, a file ends once it holds a quarter of a limit, so that no single
+ * file can fill the disk.
  *
  * @param age entries older than this may go, and all go once the last one is; looked at each second
  * @param bytes bytes of the files beyond this, counted from the end, headers of entries included,

@@ -267,7 +267,7 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Shows entries from an offset on to a visitor, in place, without a copy or an object for each.
+     * Shows entries from an offset on to a visitor, in a reused buffer, without an object for each.
      * Ends at the entries that were there at the call, or when the visitor says so; no cursor
      * moves. {@link #commit} keeps a place.
      *
@@ -282,7 +282,7 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Consumes up to {@code maxEntries} in place: as {@link #visit} from the topic's consuming
+     * Consumes up to {@code maxEntries} entries: as {@link #visit} from the topic's consuming
      * cursor, which then stands behind the last entry that was visited.
      *
      * <p>Under {@link ReadConsistency#atMostOnce} the cursor moves first, so a crash or an
@@ -452,7 +452,8 @@ public final class Wal implements Closeable {
 
     /**
      * Removes a topic, its entries and its cursors; durable when this returns, under every policy.
-     * Works on a full disk. Appends and reads that race with it are refused as NO_TOPIC.
+     * Works on a full disk, and frees the space before it returns. Appends and reads that race with
+     * it are refused as NO_TOPIC.
      *
      * @throws WalException NO_TOPIC, CLOSED; IO or STOPPED with nothing removed; FAILED if it may
      *     be

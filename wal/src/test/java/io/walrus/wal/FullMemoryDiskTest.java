@@ -2,7 +2,10 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.disk.RealDisk;
 import io.walrus.wal.proof.FullDiskChild;
+import io.walrus.wal.thread.ThreadedRuntime;
+import io.walrus.wal.uring.Uring;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -10,12 +13,17 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FullMemoryDiskTest {
 
     private static final int DISK_MEGABYTES = 24;
+    private static final ByteBuffer ENTRY = Setups.buffer("entry ".repeat(40_000));
 
     @TempDir private Path disk;
 
@@ -78,6 +87,63 @@ final class FullMemoryDiskTest {
         }
         fill();
         assertThat(tellingThenKilled("every", "read")).isEqualTo(appended);
+    }
+
+    @ParameterizedTest
+    @EachBackend
+    void deletingATopicFreesItsSpaceWhileItsEntriesAreHeld(Backend backend) throws IOException {
+        try (Wal wal = Wal.open(WalOptions.in(disk.resolve("log")).backend(backend))) {
+            appendUntilFull(wal);
+            List<Entry> held = wal.readAt("events", 0, Integer.MAX_VALUE);
+            long topicBytes = wal.usedBytes("events");
+            fill();
+
+            wal.commit("events", "reader", 1);
+            wal.seal("events");
+            wal.create("next");
+            wal.delete("events");
+
+            assertThat(disk.toFile().getUsableSpace()).isGreaterThanOrEqualTo(topicBytes);
+            assertThat(wal.append("next", ENTRY)).isZero();
+            assertThat(held).isNotEmpty().allMatch(entry -> entry.payload().equals(ENTRY));
+        }
+    }
+
+    @ParameterizedTest
+    @EachBackend
+    void retentionFreesAFullDiskAgainAndAgain(Backend backend) {
+        WalOptions options =
+                WalOptions.in(disk.resolve("log"))
+                        .backend(backend)
+                        .fsync(FsyncPolicy.none())
+                        .retention(Retention.ofBytes(1 << 20));
+        // Sweeps run only when the test moves this clock.
+        var nanos = new AtomicLong();
+        var runtime = new ThreadedRuntime(nanos::get);
+        try (Wal wal =
+                Wal.open(
+                        options,
+                        backend == Backend.IO_URING ? Uring.disk() : new RealDisk(),
+                        runtime)) {
+            for (int round = 0; round < 3; round++) {
+                appendUntilFull(wal);
+                nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+                wal.sync();
+                Awaitility.await()
+                        .until(() -> disk.toFile().getUsableSpace() > (DISK_MEGABYTES << 20) / 2);
+            }
+        }
+    }
+
+    private static void appendUntilFull(Wal wal) {
+        WalException refused =
+                LogOnDisk.refused(
+                        () -> {
+                            while (true) {
+                                wal.append("events", ENTRY);
+                            }
+                        });
+        assertThat(refused.kind()).isEqualTo(WalException.Kind.FULL);
     }
 
     private File lastFile() throws IOException {

@@ -14,9 +14,7 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 
 /**
  * After every test of this module the open files and the engines' threads are those from before it,
- * and after every class the mapped files are. A mapping ends with the garbage collection that finds
- * it out of reach, so one is asked for where mappings are left. JUnit finds this by its service
- * file.
+ * and after every class the mapped files are. JUnit finds this by its service file.
  */
 public final class LeakCheck
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -49,15 +47,7 @@ public final class LeakCheck
 
     @Override
     public void afterAll(ExtensionContext tests) {
-        requireNoMore(
-                tests,
-                () -> {
-                    OpenResources now = OpenResources.mapped();
-                    if (!now.moreThan(before(tests)).isEmpty()) {
-                        System.gc();
-                    }
-                    return now;
-                });
+        requireNoMore(tests, OpenResources::mapped);
     }
 
     private static OpenResources before(ExtensionContext context) {

@@ -32,8 +32,8 @@ final class MappingLimitTest {
 
     @Test
     void filesBeyondTheLimitAreWrittenAndReadWithoutAMapping() {
-        // As with -XX:+DisableExplicitGC.
-        Disk limited = ChangedDisk.withMappings(disk, mappings::count, MAPPINGS_MAX, () -> {});
+
+        Disk limited = ChangedDisk.withMappings(disk, mappings::count, MAPPINGS_MAX);
         try (Wal wal = Wal.open(WalOptions.in(dir), limited)) {
             appendToAll(wal, "a");
             appendToAll(wal, "b".repeat(20_000));
@@ -47,9 +47,9 @@ final class MappingLimitTest {
     }
 
     @Test
-    void idleFilesAreUnmappedButNotUnderAnEntryThatIsKept() {
+    void idleFilesAreUnmappedAndTheirEntriesStayReadable() {
         var count = new AtomicInteger();
-        Disk limited = ChangedDisk.withMappings(disk, count::get, MAPPINGS_MAX, mappings::collect);
+        Disk limited = ChangedDisk.withMappings(disk, count::get, MAPPINGS_MAX);
         try (Wal wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()), limited)) {
             appendToAll(wal, "a");
             Entry kept = wal.readAt("t0", 0, 1).get(0);
@@ -59,7 +59,7 @@ final class MappingLimitTest {
             wal.append("another", new byte[1]);
             Awaitility.await()
                     .atMost(Duration.ofSeconds(60))
-                    .until(() -> mappedFiles() == 1 && mappings.count() < TOPICS);
+                    .until(() -> mappedFiles() == 0 && mappings.count() < TOPICS);
             assertThat(Setups.text(kept)).isEqualTo("a");
 
             count.set(0);

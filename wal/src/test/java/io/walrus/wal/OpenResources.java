@@ -43,7 +43,7 @@ record OpenResources(Map<String, Long> counts) {
         return counted(Stream.concat(threads(), handles()));
     }
 
-    /** Mappings: released by the garbage collector. */
+    /** Mappings: released when their file is deleted or the log is closed. */
     static OpenResources mapped() {
         return counted(mappings());
     }

@@ -85,9 +85,7 @@ final class SimulationProofTest {
     /** Every third life is short of mappings: some are refused, and files are unmapped often. */
     private static Disk diskOf(long seed, Disk disk) {
         var random = new Random(seed);
-        return seed % 3 == 0
-                ? ChangedDisk.withMappings(disk, () -> random.nextInt(6), 4, () -> {})
-                : disk;
+        return seed % 3 == 0 ? ChangedDisk.withMappings(disk, () -> random.nextInt(6), 4) : disk;
     }
 
     private static void live(long seed) {

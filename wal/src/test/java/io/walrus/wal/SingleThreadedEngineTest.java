@@ -12,11 +12,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +28,7 @@ class SingleThreadedEngineTest {
     private static final Path DIR = Path.of("/data/log");
     private static final Duration INTERVAL = Duration.ofMillis(100);
 
-    private final Scheduler tasks = new Scheduler();
+    private final ManualTasks tasks = new ManualTasks();
     private final SimulatedDisk disk = new SimulatedDisk(1);
 
     static Stream<WalOptions> everyPolicyAndBackend() {
@@ -213,7 +210,7 @@ class SingleThreadedEngineTest {
             for (int life = 0; life < 6; life++) {
                 disk.onCall((call, path) -> trace.add(call + " " + path));
                 disk.keepNamesInOrder();
-                var tasks = new Scheduler();
+                var tasks = new ManualTasks();
                 Wal wal = SimulatedWal.open(options, disk, tasks, random.nextLong());
                 check(wal);
                 disk.cutPowerAfter(random.nextInt(1000));
@@ -233,7 +230,7 @@ class SingleThreadedEngineTest {
             return trace;
         }
 
-        private void step(Wal wal, Scheduler tasks) {
+        private void step(Wal wal, ManualTasks tasks) {
             String topic = "topic-" + random.nextInt(20);
             int action = random.nextInt(20);
             if (action < 4) {
@@ -278,37 +275,6 @@ class SingleThreadedEngineTest {
                 }
                 assertThat(next).isEqualTo(wal.endOffset(topic));
             }
-        }
-    }
-
-    private static final class Scheduler implements SimulatedWal.Tasks {
-
-        private record Task(long dueNanos, long sequence, Runnable work) {}
-
-        private final Queue<Task> queue =
-                new PriorityQueue<>(
-                        Comparator.comparingLong(Task::dueNanos).thenComparingLong(Task::sequence));
-        private long now;
-        private long sequence;
-
-        @Override
-        public void schedule(long delayNanos, Runnable work) {
-            queue.add(new Task(now + delayNanos, sequence++, work));
-        }
-
-        @Override
-        public long nanoTime() {
-            return now;
-        }
-
-        void advance(Duration time) {
-            long end = now + time.toNanos();
-            while (!queue.isEmpty() && queue.element().dueNanos() <= end) {
-                Task task = queue.remove();
-                now = task.dueNanos();
-                task.work().run();
-            }
-            now = end;
         }
     }
 }

@@ -30,8 +30,16 @@ import java.util.SortedMap;
  */
 public final class Catalog implements Closeable {
 
-    /** Kept for deletes, seals and truncations, so that a full disk never stops them soon. */
-    private static final int RESERVE_BYTES = 4 << 10;
+    /*
+     * The file is filled ahead of its end, so that a full disk can still be emptied. The less a change
+     * helps with that, the earlier it is refused: first creations, then seals and truncations.
+     */
+    private static final int SPARE_BYTES = 12 << 10;
+    private static final int SPARE_BYTES_AFTER_CREATION = 4 << 10;
+    private static final int SPARE_BYTES_AFTER_CHANGE = 1 << 10;
+
+    /** Additional room for the two records that seal and delete a stream. */
+    private static final int SPARE_BYTES_PER_STREAM = 192;
 
     private static final long COMPACT_RECORDS_MIN = 1024;
 
@@ -181,7 +189,12 @@ public final class Catalog implements Closeable {
         if (there != null) {
             return there;
         }
-        write(CatalogRecord.Kind.CREATED, state.nextStreamId(), 0, name, RESERVE_BYTES);
+        write(
+                CatalogRecord.Kind.CREATED,
+                state.nextStreamId(),
+                0,
+                name,
+                spareBytes(SPARE_BYTES_AFTER_CREATION));
         return state.stream(name);
     }
 
@@ -205,7 +218,12 @@ public final class Catalog implements Closeable {
     private void change(CatalogRecord.Kind kind, long id, long number) {
         synchronized (this) {
             requireStream(id);
-            write(kind, id, number, "", 0);
+            write(
+                    kind,
+                    id,
+                    number,
+                    "",
+                    kind == CatalogRecord.Kind.DELETED ? 0 : SPARE_BYTES_AFTER_CHANGE);
         }
         force();
     }
@@ -217,7 +235,12 @@ public final class Catalog implements Closeable {
         if (slot.isPresent()) {
             return slot.getAsInt();
         }
-        write(CatalogRecord.Kind.CURSOR_NAMED, id, state.freeSlot(), cursor, RESERVE_BYTES);
+        write(
+                CatalogRecord.Kind.CURSOR_NAMED,
+                id,
+                state.freeSlot(),
+                cursor,
+                SPARE_BYTES_AFTER_CREATION);
         return state.slot(id, cursor).orElseThrow();
     }
 
@@ -242,12 +265,13 @@ public final class Catalog implements Closeable {
     }
 
     private void write(
-            CatalogRecord.Kind kind, long id, long number, String name, int reserveBytes) {
+            CatalogRecord.Kind kind, long id, long number, String name, long reserveBytes) {
         requireWorking();
         var record = new CatalogRecord(kind, written + 1, durable, id, number, name);
         ByteBuffer bytes = CatalogFormat.bytesOf(record);
         try {
-            file.reserve(bytes.remaining() + reserveBytes);
+            file.reserve(
+                    bytes.remaining() + reserveBytes, bytes.remaining() + spareBytes(SPARE_BYTES));
         } catch (IOException refused) {
             throw DiskErrors.of("grow the catalogue", file.path(), refused);
         }
@@ -258,6 +282,19 @@ public final class Catalog implements Closeable {
         }
         written++;
         state.apply(record);
+    }
+
+    private long spareBytes(int fixedBytes) {
+        return fixedBytes + (long) SPARE_BYTES_PER_STREAM * state.streams().size();
+    }
+
+    /** Restores the spare room that was used while the disk was full, as far as possible. */
+    public synchronized void replenish() {
+        try {
+            file.reserve(0, spareBytes(SPARE_BYTES));
+        } catch (IOException refused) {
+            // The next change tries again, and reports the error.
+        }
     }
 
     private void requireWorking() {

@@ -64,7 +64,7 @@ final class CatalogFile implements Closeable {
                             new CatalogFormat.Header(1, state.nextStreamId(), nowMillis)));
             for (CatalogRecord record : state.records()) {
                 ByteBuffer bytes = CatalogFormat.bytesOf(record);
-                written.reserve(bytes.remaining());
+                written.reserve(bytes.remaining(), bytes.remaining());
                 written.append(bytes);
             }
             file.force();
@@ -114,11 +114,35 @@ final class CatalogFile implements Closeable {
         }
     }
 
-    /** Sees to it that so many bytes can be appended. Only this can find the disk full. */
-    void reserve(long bytes) throws IOException {
-        if (end + bytes > filledBytes) {
-            long growth = Math.min(GROWTH_BYTES_MAX, Math.max(filledBytes, FIRST_BYTES));
-            fill(Math.max(filledBytes + growth, end + bytes));
+    /**
+     * Makes room for appends. Only this can find the disk full.
+     *
+     * @param neededBytes the call fails if there is less room afterwards
+     * @param wantedBytes the room to make if the disk allows it; at least {@code neededBytes}
+     */
+    void reserve(long neededBytes, long wantedBytes) throws IOException {
+        if (end + wantedBytes <= filledBytes) {
+            return;
+        }
+        long growth = Math.min(GROWTH_BYTES_MAX, Math.max(filledBytes, FIRST_BYTES));
+        boolean hasGrown =
+                tryFill(Math.max(filledBytes + growth, end + wantedBytes))
+                        || tryFill(end + wantedBytes);
+        if (!hasGrown && end + neededBytes > filledBytes) {
+            fill(end + neededBytes);
+        }
+    }
+
+    /** Returns false if the disk is full. */
+    private boolean tryFill(long size) throws IOException {
+        try {
+            fill(size);
+            return true;
+        } catch (IOException refused) {
+            if (!FullDisk.isToldBy(refused)) {
+                throw refused;
+            }
+            return false;
         }
     }
 

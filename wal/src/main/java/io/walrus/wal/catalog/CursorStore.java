@@ -16,7 +16,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -38,6 +40,10 @@ public final class CursorStore implements Closeable {
     private final Path path;
     private final DiskFile file;
     private volatile MappedRegion region;
+
+    /** Earlier, shorter mappings, which a set may still be using. Guarded by the monitor. */
+    private final List<MappedRegion> outgrown = new ArrayList<>();
+
     private volatile WalException failure;
     private volatile boolean closed;
 
@@ -129,7 +135,18 @@ public final class CursorStore implements Closeable {
      * @throws WalException DAMAGED if both copies are damaged; a later {@link #set} mends the slot
      */
     public long get(int slot, long streamId) {
-        ByteBuffer bytes = region.bytes();
+        MappedRegion mapped = region;
+        if (!mapped.pin()) {
+            throw alreadyClosed();
+        }
+        try {
+            return get(mapped.bytes(), slot, streamId);
+        } finally {
+            mapped.unpin();
+        }
+    }
+
+    private long get(ByteBuffer bytes, int slot, long streamId) {
         long position = CursorSlotFormat.positionOf(slot);
         if (position + CursorSlotFormat.SLOT_BYTES > bytes.limit()) {
             return 0;
@@ -277,7 +294,9 @@ public final class CursorStore implements Closeable {
         }
         try {
             fill(file, size, grown, (byte) 0);
-            region = file.map(grown);
+            MappedRegion longer = file.map(grown);
+            outgrown.add(region);
+            region = longer;
         } catch (IOException refused) {
             throw DiskErrors.of("grow the cursors", path, refused);
         }
@@ -322,7 +341,7 @@ public final class CursorStore implements Closeable {
 
     private void requireWorking() {
         if (closed) {
-            throw new WalException(Kind.CLOSED, "the cursors are closed: open the log again");
+            throw alreadyClosed();
         }
         if (failure != null) {
             throw new WalException(
@@ -330,15 +349,29 @@ public final class CursorStore implements Closeable {
         }
     }
 
+    private static WalException alreadyClosed() {
+        return new WalException(Kind.CLOSED, "the cursors are closed: open the log again");
+    }
+
     private static WalException damaged(String expected, Path file, long position) {
         return new WalException(
                 Kind.DAMAGED, "damaged cursors: expected " + expected, file, position, null);
     }
 
-    /** Closes the file without forcing it. */
+    /** Refuses later sets, so that the caller can wait for the running ones before it closes. */
+    public void refuseSets() {
+        closed = true;
+    }
+
+    /**
+     * Unmaps and closes the file without forcing it. No {@link #set} may be running: sets do not
+     * pin the mapping, because all consumers would contend for the pin.
+     */
     @Override
     public synchronized void close() {
         closed = true;
+        outgrown.forEach(MappedRegion::close);
+        region.close();
         try {
             file.close();
         } catch (IOException refused) {

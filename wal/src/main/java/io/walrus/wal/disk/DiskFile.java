@@ -37,12 +37,13 @@ public interface DiskFile extends Closeable {
     void truncate(long size) throws IOException;
 
     /**
-     * Maps {@code [0, bytes)} for writing. The file must be as long. A part of it must have been
-     * filled before it is written through the mapping, because a hole faults there on a full disk.
+     * Maps {@code [0, bytes)} for writing. The caller closes the region. The file must be as long.
+     * A part of it must have been filled before it is written through the mapping, because a hole
+     * faults there on a full disk.
      */
     MappedRegion map(long bytes) throws IOException;
 
-    /** Maps {@code [0, bytes)} for reading. */
+    /** Maps {@code [0, bytes)} for reading. The caller closes the region. */
     MappedRegion mapReadOnly(long bytes) throws IOException;
 
     /**
@@ -59,7 +60,9 @@ public interface DiskFile extends Closeable {
 
     /** The same for a range that was written without a mapping. */
     default void force(int from, int to) throws IOException {
-        force(map(to), from, to);
+        try (MappedRegion region = map(to)) {
+            force(region, from, to);
+        }
     }
 
     /**

@@ -6,12 +6,12 @@ package io.walrus.wal.disk;
  */
 public interface Mappings {
 
-    /** How many there are, including those that are unused and not collected yet. */
+    /** Returns the number of mappings. */
     int count();
 
-    /** The system's limit, which also covers the JVM's own mappings. */
+    /**
+     * Returns the system's limit, which also covers the JVM's own mappings, or 0 if this JVM cannot
+     * unmap files.
+     */
     int max();
-
-    /** Frees the unused ones, which takes a full garbage collection. */
-    void collect();
 }

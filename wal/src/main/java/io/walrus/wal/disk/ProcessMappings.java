@@ -1,25 +1,23 @@
 package io.walrus.wal.disk;
 
 import java.io.IOException;
-import java.lang.ref.PhantomReference;
-import java.lang.ref.Reference;
-import java.lang.ref.ReferenceQueue;
-import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts each mapping of a real file until the garbage collector has freed it. */
+/** Maps real files, and counts the mappings. */
 final class ProcessMappings implements Mappings {
 
     static final ProcessMappings ALL = new ProcessMappings();
 
     private static final int LINUX_DEFAULT_MAX = 65_530;
 
-    private final Set<Reference<?>> live = ConcurrentHashMap.newKeySet();
-    private final ReferenceQueue<ByteBuffer> freed = new ReferenceQueue<>();
-    private final int max = systemLimit();
+    private final Optional<Mapper> mapper = Mapper.find();
+    private final AtomicInteger count = new AtomicInteger();
+    private final int max = mapper.isPresent() ? systemLimit() : 0;
 
     private ProcessMappings() {}
 
@@ -31,30 +29,31 @@ final class ProcessMappings implements Mappings {
         }
     }
 
-    void add(ByteBuffer mapping) {
-        removeFreed();
-        live.add(new PhantomReference<>(mapping, freed));
-    }
-
-    private void removeFreed() {
-        for (Reference<?> one = freed.poll(); one != null; one = freed.poll()) {
-            live.remove(one);
+    /**
+     * Maps {@code [0, bytes)}. If the JVM cannot unmap files, that is left to the garbage
+     * collector.
+     */
+    MappedRegion map(FileChannel file, FileChannel.MapMode mode, long bytes) throws IOException {
+        if (mapper.isEmpty()) {
+            return new MappedRegion(file.map(mode, 0, bytes).order(ByteOrder.LITTLE_ENDIAN));
         }
+        Mapper.Mapping mapping = mapper.get().map(file, mode, bytes);
+        count.incrementAndGet();
+        return new MappedRegion(
+                mapping.bytes().order(ByteOrder.LITTLE_ENDIAN),
+                () -> {
+                    mapping.unmap().run();
+                    count.decrementAndGet();
+                });
     }
 
     @Override
     public int count() {
-        removeFreed();
-        return live.size();
+        return count.get();
     }
 
     @Override
     public int max() {
         return max;
-    }
-
-    @Override
-    public void collect() {
-        System.gc();
     }
 }

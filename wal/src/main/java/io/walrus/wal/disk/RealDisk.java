@@ -31,6 +31,10 @@ public final class RealDisk implements Disk {
             PosixFilePermissions.fromString("rw-------");
     private static final int HOLDER_BYTES_MAX = 256;
 
+    /** The target of all trial reads. Nothing looks at its contents. */
+    private static final ByteBuffer TRIAL_BLOCK =
+            ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+
     @Override
     public void createDirectories(Path dir) throws IOException {
         Deque<Path> missing = new ArrayDeque<>();
@@ -93,7 +97,7 @@ public final class RealDisk implements Disk {
             Set<OpenOption> how =
                     Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, directOption());
             try (DiskFile trial = RealDiskFile.open(file, how)) {
-                trial.read(0, ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
+                trial.read(0, TRIAL_BLOCK.duplicate());
             }
             return Optional.of(RealDiskFile.open(file, how));
         } catch (IOException

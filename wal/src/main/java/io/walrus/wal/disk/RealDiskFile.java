@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedByInterruptException;
@@ -151,9 +150,7 @@ final class RealDiskFile implements DiskFile {
                         new RandomAccessFile(
                                 path.toFile(),
                                 mode == FileChannel.MapMode.READ_ONLY ? "r" : "rw")) {
-                    ByteBuffer mapping = handle.getChannel().map(mode, 0, bytes);
-                    ProcessMappings.ALL.add(mapping);
-                    return new MappedRegion(mapping.order(ByteOrder.LITTLE_ENDIAN));
+                    return ProcessMappings.ALL.map(handle.getChannel(), mode, bytes);
                 } catch (ClosedByInterruptException again) {
                     interrupted = true;
                 }

@@ -127,7 +127,7 @@ public final class Cursor {
         }
     }
 
-    /** Waits for a move that began before the topic was deleted. */
+    /** Waits for a move that began before the topic was deleted or the log was closed. */
     synchronized void awaitMove() {
         // Entering the monitor is the wait.
     }

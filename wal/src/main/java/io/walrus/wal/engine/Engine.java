@@ -145,6 +145,7 @@ public final class Engine {
                         dirty,
                         runtime::nextSalt,
                         options.clock(),
+                        options::retentionOf,
                         options.observer());
         try {
             left.recoverStreams(services, streams);
@@ -299,7 +300,9 @@ public final class Engine {
 
     private Stream create(String name) {
         Supplier<Stream> made = () -> new Stream(services, catalog.create(name).id(), name);
-        return failingForGood(reserve.isFor(name) ? () -> reserve.lend(made) : made);
+        // An empty topic may be what its owner needs in order to delete a full one.
+        return failingForGood(
+                () -> reserve.isFor(name) ? reserve.lend(made) : reserve.lendHalf(made));
     }
 
     /**
@@ -399,8 +402,11 @@ public final class Engine {
         maker.close();
         journalMaker.close();
         for (Stream stream : streams.values()) {
-            closeAll(failures, stream.chain()::discardAhead, stream.chain()::close);
+            closeAll(failures, stream::closeFiles);
         }
+        tails.close();
+        cursors.refuseSets();
+        streams.values().forEach(streamCursors::awaitMoves);
         closeAll(failures, cursors, catalog, journal == null ? null : journal::close, lock);
         if (unfinished != null && !heardBefore) {
             throw unfinished;

@@ -3,6 +3,7 @@ package io.walrus.wal.engine;
 import io.walrus.wal.Retention;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.file.StreamFile;
+import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,10 +28,21 @@ final class RetentionSweep {
     void run() throws IOException {
         for (Stream stream : engine.streams().values()) {
             Retention limits = engine.options().retentionOf(stream.name());
+            endAgedFile(stream, limits);
             long keepFrom = keepFrom(stream, limits);
             if (keepFrom > stream.startOffset() && !engine.health().isFailed()) {
                 engine.syncer().exclusively(() -> life.shorten(stream, keepFrom));
             }
+        }
+    }
+
+    private void endAgedFile(Stream stream, Retention limits) {
+        StreamFile last = stream.chain().last();
+        Duration share = limits.age().dividedBy(FileChain.FILES_PER_LIMIT);
+        if (last != null
+                && last.header() != null
+                && isOlder(last.header().createdMillis(), share)) {
+            stream.chain().aged(last);
         }
     }
 
@@ -41,7 +53,7 @@ final class RetentionSweep {
     private long keepFrom(Stream stream, Retention limits) {
         StreamFile[] files = stream.chain().files();
         long end = stream.visibleEnd();
-        if (isOlder(stream.lastAppendMillis(), limits)) {
+        if (isOlder(stream.lastAppendMillis(), limits.age())) {
             return end;
         }
         long bytesBehind = 0;
@@ -62,11 +74,11 @@ final class RetentionSweep {
         return end - files[at].firstOffset() >= limits.entries()
                 || bytesBehind >= limits.bytes()
                 || files[at].header() != null
-                        && isOlder(files[at].header().createdMillis(), limits);
+                        && isOlder(files[at].header().createdMillis(), limits.age());
     }
 
-    private boolean isOlder(long atMillis, Retention limits) {
+    private boolean isOlder(long atMillis, Duration age) {
         long millis = engine.options().clock().millis() - atMillis;
-        return Duration.ofMillis(millis).compareTo(limits.age()) > 0;
+        return Duration.ofMillis(millis).compareTo(age) > 0;
     }
 }

@@ -48,9 +48,9 @@ public final class StreamCursors {
         return known;
     }
 
-    /** Waits for moves that began before the stream was deleted. */
-    void awaitMoves(Stream deleted) {
-        of(deleted).values().forEach(Cursor::awaitMove);
+    /** Waits for the moves that are in progress. */
+    void awaitMoves(Stream stream) {
+        used.getOrDefault(stream, Map.of()).values().forEach(Cursor::awaitMove);
     }
 
     /** Drops the cursors of a deleted stream. */

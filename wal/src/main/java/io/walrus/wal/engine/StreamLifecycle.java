@@ -2,12 +2,10 @@ package io.walrus.wal.engine;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.commit.Flusher;
-import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
-import java.util.List;
 
 /**
  * Seals, deletes and truncates streams. Syncs run on the flusher while the caller waits. The
@@ -104,13 +102,15 @@ public final class StreamLifecycle {
         engine.forget(stream);
         stream.markRemoved();
         engine.streamCursors().forget(stream);
-        removeFiles(stream.chain());
+        removeFiles(stream);
+        afterRemoval(stream);
     }
 
     /** The deletion is recorded, so the next opening removes what cannot be removed now. */
-    private void removeFiles(FileChain chain) {
+    private void removeFiles(Stream stream) {
+        FileChain chain = stream.chain();
         try {
-            Closeables.all(List.of(chain::discardAhead, chain::close));
+            stream.closeFiles();
             FileChain.removeDirectory(engine.disk(), chain.dir());
         } catch (IOException later) {
             engine.options().observer().leftBehind(chain.dir(), later);
@@ -145,20 +145,26 @@ public final class StreamLifecycle {
         // Nothing may start behind what is durable.
         finalSync(() -> engine.syncer().syncStream(stream));
         engine.changeCatalog(() -> engine.catalog().truncatedBefore(stream.id(), offset));
-        stream.startAt(offset);
-        var dropped = new StreamFile[1][];
-        stream.locked(() -> dropped[0] = stream.chain().dropBefore(offset));
-        for (StreamFile file : dropped[0]) {
-            removeFile(file);
+        for (StreamFile file : stream.truncateBefore(offset)) {
+            removeFile(stream, file);
         }
+        afterRemoval(stream);
     }
 
-    private void removeFile(StreamFile file) {
+    private void removeFile(Stream stream, StreamFile file) {
         try {
-            file.bytes().close();
+            stream.closeDropped(file);
             engine.disk().delete(file.path());
         } catch (IOException later) {
             engine.options().observer().leftBehind(file.path(), later);
         }
+    }
+
+    /**
+     * The catalogue gets the freed space before appends take it, or the next removal could fail.
+     */
+    private void afterRemoval(Stream stream) {
+        engine.catalog().replenish();
+        engine.dirty().forgetRemoved(stream);
     }
 }

@@ -1,20 +1,60 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.format.LittleEndian;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** Limits the memory of all write buffers together. Any thread; no lock. */
+/**
+ * Limits the memory of all write buffers together, and keeps released buffers for reuse, because
+ * only a garbage collection could free them. There are five sizes, and the buffers of one size
+ * never outnumber those that were needed at one time. Thread-safe; the monitor guards the released
+ * buffers.
+ */
 public final class BufferMemory {
 
     private final long totalBytes;
     private final AtomicLong leftBytes;
+    private final Map<Integer, Deque<Released>> releasedBySize = new HashMap<>();
+
+    private record Released(ByteBuffer bytes, BooleanSupplier isUnused) {}
 
     public BufferMemory(long bytes) {
         totalBytes = bytes;
         leftBytes = new AtomicLong(bytes);
     }
 
-    /** Reserves memory; false if not enough is left. */
-    boolean acquire(int bytes) {
+    /** Returns a buffer with undefined contents, or null if the limit is reached. */
+    @Nullable ByteBuffer acquire(int bytes) {
+        if (!reserve(bytes)) {
+            return null;
+        }
+        ByteBuffer reused = reuse(bytes);
+        return reused == null ? LittleEndian.allocateDirect(bytes) : reused;
+    }
+
+    private synchronized @Nullable ByteBuffer reuse(int bytes) {
+        for (Iterator<Released> each = released(bytes).iterator(); each.hasNext(); ) {
+            Released next = each.next();
+            if (next.isUnused().getAsBoolean()) {
+                each.remove();
+                return next.bytes();
+            }
+        }
+        return null;
+    }
+
+    private Deque<Released> released(int bytes) {
+        return releasedBySize.computeIfAbsent(bytes, size -> new ArrayDeque<>());
+    }
+
+    private boolean reserve(int bytes) {
         long left = leftBytes.get();
         while (bytes <= left) {
             if (leftBytes.compareAndSet(left, left - bytes)) {
@@ -30,8 +70,16 @@ public final class BufferMemory {
         return totalBytes - leftBytes.get() + bytes <= totalBytes / 8;
     }
 
-    void release(long bytes) {
-        leftBytes.addAndGet(bytes);
+    /**
+     * Takes a buffer back.
+     *
+     * @param isUnused returns true once the journal no longer reads frames from the buffer
+     */
+    synchronized void release(ByteBuffer buffer, BooleanSupplier isUnused) {
+        // The condition refers to a stream, which should not stay in memory after its deletion.
+        released(buffer.capacity())
+                .add(new Released(buffer, isUnused.getAsBoolean() ? () -> true : isUnused));
+        leftBytes.addAndGet(buffer.capacity());
     }
 
     public long leftBytes() {

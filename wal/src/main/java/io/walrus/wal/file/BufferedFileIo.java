@@ -2,7 +2,6 @@ package io.walrus.wal.file;
 
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.format.FrameFormat;
-import io.walrus.wal.format.LittleEndian;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -47,6 +46,9 @@ public final class BufferedFileIo implements FileIo {
     /** Frames were appended up to here since the file was opened; 0 if none. */
     private volatile int end;
 
+    /** The offsets of the stream; null before the first append. */
+    private Ends streamEnds;
+
     private int buffers;
     private int bufferBytes;
     private boolean toBuffer;
@@ -65,8 +67,8 @@ public final class BufferedFileIo implements FileIo {
         this.memory = memory;
         this.copy = copy;
         int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
-        // The padding behind the last frame is in it too.
-        this.usualBytes = FrameFormat.padded(Math.min(USUAL_BYTES_MAX, part));
+        // A power of two, so that other files can reuse the buffers.
+        this.usualBytes = Integer.highestOneBit(Math.min(USUAL_BYTES_MAX, part));
         this.mayEnlarge = copy == BufferCopy.JOURNAL && sizeBytes >= ENLARGED_FROM_FILE_BYTES;
     }
 
@@ -74,9 +76,10 @@ public final class BufferedFileIo implements FileIo {
     public void ensureBuffer(int position, int length, Ends ends) throws IOException {
         WriteBuffer current = buffer;
         if (current == null || !current.fits(position, length)) {
+            streamEnds = ends;
             if (current != null) {
                 flushBuffer();
-                retired.add(new Retired(current.bytes(), copy.neededUpTo(ends)));
+                retire(current);
             }
             boolean isKept = length <= usualBytes && copy.begin(position, ends.nextOffset());
             ByteBuffer next = isKept ? nextBuffer(ends.visibleEnd()) : null;
@@ -92,6 +95,10 @@ public final class BufferedFileIo implements FileIo {
         return current != null && end <= position && current.fits(position, length);
     }
 
+    private void retire(WriteBuffer full) {
+        retired.add(new Retired(full.bytes(), copy.neededUpTo(streamEnds)));
+    }
+
     /** A buffer whose frames are no longer read, or a new one if memory allows; or null. */
     private ByteBuffer nextBuffer(long visibleEnd) {
         Retired oldest = retired.peek();
@@ -102,11 +109,11 @@ public final class BufferedFileIo implements FileIo {
             boolean isEnlarged = mayEnlarge && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
             bufferBytes = isEnlarged ? ENLARGED_BYTES : usualBytes;
         }
-        if (buffers == BUFFERS_MAX || !memory.acquire(bufferBytes)) {
-            return null;
+        ByteBuffer acquired = buffers == BUFFERS_MAX ? null : memory.acquire(bufferBytes);
+        if (acquired != null) {
+            buffers++;
         }
-        buffers++;
-        return LittleEndian.allocateDirect(bufferBytes);
+        return acquired;
     }
 
     @Override
@@ -142,7 +149,7 @@ public final class BufferedFileIo implements FileIo {
 
     @Override
     public boolean keepsReservedBytes() {
-        return toBuffer || file.keepsReservedBytes();
+        return toBuffer;
     }
 
     @Override
@@ -177,10 +184,18 @@ public final class BufferedFileIo implements FileIo {
     }
 
     private void discardBuffer(boolean written) {
+        WriteBuffer current = buffer;
         buffer = null;
+        // After an error in ensureBuffer it may be retired already.
+        if (current != null && retired.stream().noneMatch(old -> old.bytes() == current.bytes())) {
+            retire(current);
+        }
         copy.end(written);
+        Ends ends = streamEnds;
+        for (Retired old : retired) {
+            memory.release(old.bytes(), () -> old.upTo() <= ends.visibleEnd());
+        }
         retired.clear();
-        memory.release((long) buffers * bufferBytes);
         buffers = 0;
     }
 
@@ -222,7 +237,11 @@ public final class BufferedFileIo implements FileIo {
 
     @Override
     public void close() throws IOException {
-        discardBuffer(false);
-        file.close();
+        // The file first, or a reader could look there for frames that were only in the buffer.
+        try {
+            file.close();
+        } finally {
+            discardBuffer(false);
+        }
     }
 }

@@ -69,16 +69,7 @@ final class BufferedFileView extends FileView {
         return now == null ? usedBytes : Math.min(usedBytes, now.base());
     }
 
-    private boolean isFromFile() {
-        return below != null && bytes == below.bytes;
-    }
-
     private static boolean isIn(WriteBuffer now, int position) {
         return now != null && now.base() <= position && position - now.base() < now.capacity();
-    }
-
-    @Override
-    ByteBuffer keep(int position, int length) {
-        return isFromFile() ? below.keep(position, length) : copy(position, length);
     }
 }

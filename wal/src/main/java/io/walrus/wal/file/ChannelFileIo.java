@@ -1,13 +1,11 @@
 package io.walrus.wal.file;
 
-import io.walrus.wal.Backend;
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LittleEndian;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 
 /** A file through reads and writes, without a mapping. Opened at the first use. */
 public final class ChannelFileIo implements UnbufferedFileIo {
@@ -83,11 +81,6 @@ public final class ChannelFileIo implements UnbufferedFileIo {
     }
 
     @Override
-    public boolean keepsReservedBytes() {
-        return false;
-    }
-
-    @Override
     public FileView window(StreamFile.Used used) {
         return readAhead.window(used);
     }
@@ -115,12 +108,7 @@ public final class ChannelFileIo implements UnbufferedFileIo {
 
     /** A view that reads 256 KiB at a time. */
     public static FileView wideWindow(DiskFile file) throws IOException {
-        return wideWindow(file, Backend.FILE_CHANNEL);
-    }
-
-    /** As above; under {@code MAPPED}, large frames are mapped and need no heap. */
-    public static FileView wideWindow(DiskFile file, Backend backend) throws IOException {
-        return new WideWindow(file, (int) file.size(), backend == Backend.MAPPED);
+        return new WideWindow(file, (int) file.size());
     }
 
     @Override
@@ -157,21 +145,18 @@ public final class ChannelFileIo implements UnbufferedFileIo {
 
     /**
      * Reads the file, because accessing a hole through a mapping ends the process on a full tmpfs.
-     * Only frames too large for one read are mapped: their range was filled before they were
-     * written.
      */
     private static final class WideWindow extends FileView {
 
         private final DiskFile file;
         private final int fileBytes;
-        private final boolean mapsLarge;
-        private ByteBuffer read = LittleEndian.allocate(0);
-        private ByteBuffer mapped;
 
-        WideWindow(DiskFile file, int fileBytes, boolean mapsLarge) {
+        private ByteBuffer read = LittleEndian.allocate(0);
+
+        WideWindow(DiskFile file, int fileBytes) {
             this.file = file;
             this.fileBytes = fileBytes;
-            this.mapsLarge = mapsLarge;
+
             look(read, 0);
         }
 
@@ -180,10 +165,7 @@ public final class ChannelFileIo implements UnbufferedFileIo {
             if (length > fileBytes - position) {
                 return false;
             }
-            if (mapsLarge && length > WIDE_WINDOW_BYTES) {
-                look(map(position, length), position);
-                return true;
-            }
+
             int wanted = Math.min(Math.max(length, WIDE_WINDOW_BYTES), fileBytes - position);
             // The same buffer each time: retained bytes were copied.
             if (read.capacity() < wanted) {
@@ -192,18 +174,6 @@ public final class ChannelFileIo implements UnbufferedFileIo {
             int got = file.read(position, read.clear().limit(wanted));
             look(read.clear().limit(got), position);
             return length <= got;
-        }
-
-        private ByteBuffer map(int position, int length) throws IOException {
-            if (mapped == null) {
-                mapped = file.mapReadOnly(fileBytes).bytes();
-            }
-            return mapped.slice(position, length).order(ByteOrder.LITTLE_ENDIAN);
-        }
-
-        @Override
-        ByteBuffer keep(int position, int length) {
-            return copy(position, length);
         }
     }
 }

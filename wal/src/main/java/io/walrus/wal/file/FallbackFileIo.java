@@ -70,11 +70,6 @@ final class FallbackFileIo implements UnbufferedFileIo {
     }
 
     @Override
-    public boolean keepsReservedBytes() {
-        return writer().keepsReservedBytes();
-    }
-
-    @Override
     public FileView window(StreamFile.Used used) throws IOException {
         return reader().window(used);
     }
@@ -97,7 +92,7 @@ final class FallbackFileIo implements UnbufferedFileIo {
 
     @Override
     public void trim(int usedBytes) throws IOException {
-        mapped.trim(usedBytes);
+        channel.trim(usedBytes);
     }
 
     @Override

@@ -19,7 +19,7 @@ public final class FileFactory {
     /** Smaller files are created by the appending thread. */
     public static final int PREPARED_AHEAD_FROM_BYTES = 256 << 10;
 
-    private static final int SMALLEST_BYTES = 16 << 10;
+    static final int SMALLEST_BYTES = 16 << 10;
     private static final int GROWTH = 4;
     private static final int ZEROS_BYTES = 256 << 10;
 

@@ -65,7 +65,7 @@ public final class FileHandle implements Closeable {
         return taken;
     }
 
-    private NoSuchFileException gone() {
+    NoSuchFileException gone() {
         return new NoSuchFileException(path.toString(), null, "it was closed or removed");
     }
 

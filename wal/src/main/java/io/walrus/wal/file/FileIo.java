@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
  *
  * <p>{@link #ensureBuffer}, {@link #reserve}, {@link #commit}, {@link #flushBuffer} and {@link
  * #releaseBuffer} are called by the stream's writer, under its lock; everything else by any thread.
+ * {@link #release} and {@link #close} unmap the file, so they must not overlap with a write. Reads
+ * and syncs may race with {@code close}.
  */
 public interface FileIo extends Closeable {
 
@@ -88,6 +90,11 @@ public interface FileIo extends Closeable {
     /** Truncates the file after its last frame. */
     void trim(int usedBytes) throws IOException;
 
-    /** Reserved bytes remain valid after the next {@link #reserve}. */
-    boolean keepsReservedBytes();
+    /**
+     * Whether other threads may read the last reserved bytes until their entries are visible. A
+     * mapping does not qualify, because it ends when the file is closed.
+     */
+    default boolean keepsReservedBytes() {
+        return false;
+    }
 }

@@ -1,14 +1,23 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.LittleEndian;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 
 /**
  * One reader's view of a file. After {@link #load} the requested bytes are in {@link #bytes}, from
  * index {@code position - base}. Not thread-safe; one for each read.
  */
 public abstract class FileView {
+
+    /** Larger ranges are verified and copied in pieces, so that the view itself stays small. */
+    static final int LOADED_BYTES_MAX = 256 << 10;
+
+    private static final int PIECE_BYTES = 64 << 10;
 
     /** The loaded bytes, little-endian; use absolute access. */
     public ByteBuffer bytes;
@@ -43,8 +52,63 @@ public abstract class FileView {
         look(LittleEndian.allocate(0), 0);
     }
 
-    /** A read-only copy or slice of loaded bytes that stays valid after the next load. */
-    abstract ByteBuffer keep(int position, int length);
+    /**
+     * Returns whether the frame at a position matches its checksum. If it does, its header is
+     * loaded afterwards.
+     */
+    public final boolean isWholeFrame(int position, int frameBytes, CRC32C crc) throws IOException {
+        if (frameBytes > LOADED_BYTES_MAX) {
+            return isWholeInPieces(position, frameBytes, crc);
+        }
+        return load(position, frameBytes) && FrameFormat.isWhole(bytes, view, crc, position - base);
+    }
+
+    private boolean isWholeInPieces(int position, int frameBytes, CRC32C crc) throws IOException {
+        crc.reset();
+        int body = position + FrameFormat.HEADER_BYTES;
+        return forEachPiece(position, FrameFormat.CRC_AT, crc::update)
+                && forEachPiece(body, frameBytes - FrameFormat.HEADER_BYTES, crc::update)
+                && load(position, FrameFormat.HEADER_BYTES)
+                && FrameFormat.crcOf(bytes, position - base) == (int) crc.getValue();
+    }
+
+    /** Returns a read-only copy of a range, which stays valid whatever happens to the file. */
+    final ByteBuffer keep(int position, int length) throws IOException {
+        var copy = new byte[length];
+        if (isLoaded(position, length)) {
+            bytes.get(position - base, copy);
+        } else if (!forEachPiece(position, length, ByteBuffer.wrap(copy)::put)) {
+            throw endsBefore(position + length);
+        }
+        return ByteBuffer.wrap(copy).asReadOnlyBuffer();
+    }
+
+    /** Loads bytes that are known to be in the file. */
+    public final void require(int position, int length) throws IOException {
+        if (!load(position, length)) {
+            throw endsBefore(position + length);
+        }
+    }
+
+    private static EOFException endsBefore(int position) {
+        return new EOFException(
+                "expected a file of at least %d bytes, found a shorter one".formatted(position));
+    }
+
+    /** Returns false if the file ends before the range does. */
+    private boolean forEachPiece(int position, int length, Consumer<ByteBuffer> action)
+            throws IOException {
+        int done = 0;
+        while (done < length) {
+            int piece = Math.min(PIECE_BYTES, length - done);
+            if (!load(position + done, piece)) {
+                return false;
+            }
+            action.accept(bytes.slice(position + done - base, piece));
+            done += piece;
+        }
+        return true;
+    }
 
     /** Sets the loaded buffer, whose first byte is at a position of the file. */
     final void look(ByteBuffer at, int position) {
@@ -60,17 +124,5 @@ public abstract class FileView {
         view = other.view;
         base = other.base;
         end = Math.min(other.end, below);
-    }
-
-    /** Copies bytes, because their buffer is reused. */
-    final ByteBuffer copy(int position, int length) {
-        var copy = new byte[length];
-        bytes.get(position - base, copy);
-        return ByteBuffer.wrap(copy).asReadOnlyBuffer();
-    }
-
-    /** Slices a mapping, whose bytes do not change. */
-    final ByteBuffer slice(int position, int length) {
-        return bytes.slice(position - base, length);
     }
 }

@@ -6,6 +6,7 @@ import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
@@ -34,6 +35,11 @@ public final class FrameReader {
     private long firstOffset;
     private int count;
     private int frameBytes;
+    private boolean isBatch;
+    private long timestampMillis;
+
+    /** The payload lengths of this batch, if it is not loaded as a whole; otherwise null. */
+    private ByteBuffer lengths;
 
     /** The previous frame, whose length led here; -1 if there is none. */
     private int previousPosition = -1;
@@ -103,9 +109,12 @@ public final class FrameReader {
      * @return false if the visitor wants no more
      */
     public boolean visitFollowing(long endOffset, EntryVisitor visitor) {
+        if (!window.isLoaded(position, frameBytes)) {
+            return true;
+        }
         ByteBuffer bytes = window.bytes;
         ByteBuffer view = window.view;
-        ByteBuffer payload = look(0, 0);
+        ByteBuffer payload = readOnlyWindow();
         int limit = Math.min(end, window.end()) - window.base;
         int at = position - window.base;
         int length = frameBytes;
@@ -213,6 +222,9 @@ public final class FrameReader {
         firstOffset = FrameFormat.firstOffset(window.bytes, at);
         count = FrameFormat.count(window.bytes, at);
         frameBytes = FrameFormat.frameBytes(window.bytes, at);
+        isBatch = FrameFormat.isBatch(window.bytes, at);
+        timestampMillis = FrameFormat.timestampMillis(window.bytes, at);
+        lengths = null;
     }
 
     private boolean looksLikeFrame(int at) throws IOException {
@@ -228,8 +240,7 @@ public final class FrameReader {
             return false;
         }
         int length = FrameFormat.frameBytes(window.bytes, at - window.base);
-        return window.load(at, length)
-                && FrameFormat.isWhole(window.bytes, window.view, crc, at - window.base);
+        return window.isWholeFrame(at, length, crc);
     }
 
     /** The header here is invalid, or a damaged header led here. */
@@ -267,16 +278,13 @@ public final class FrameReader {
         throw damaged(lostFrom, "expected entry %d, found damage".formatted(offset));
     }
 
-    /** Loads the whole frame and verifies its checksum. */
+    /** Verifies the checksum of this frame. */
     private boolean isVerified() throws IOException {
-        if (!window.load(position, frameBytes)) {
-            return false;
-        }
         boolean isLargeBatch = count > 1 && frameBytes > ALWAYS_VERIFIED_BYTES;
         if (isLargeBatch && file.wasJustVerified(position)) {
             return true;
         }
-        boolean whole = FrameFormat.isWhole(window.bytes, window.view, crc, position - window.base);
+        boolean whole = window.isWholeFrame(position, frameBytes, crc);
         if (whole && isLargeBatch) {
             file.verified(position);
         }
@@ -308,30 +316,49 @@ public final class FrameReader {
     }
 
     public boolean isBatch() {
-        return FrameFormat.isBatch(window.bytes, position - window.base);
+        return isBatch;
     }
 
     public long timestampMillis() {
-        return FrameFormat.timestampMillis(window.bytes, position - window.base);
+        return timestampMillis;
     }
 
     /** Length of the n-th payload of a batch that was verified. */
-    public int lengthOf(int n) {
-        return FrameFormat.lengthOf(window.bytes, position - window.base, n);
+    public int lengthOf(int n) throws IOException {
+        if (window.isLoaded(position, frameBytes)) {
+            return FrameFormat.lengthOf(window.bytes, position - window.base, n);
+        }
+        if (lengths == null) {
+            lengths =
+                    keep(FrameFormat.HEADER_BYTES, count * FrameFormat.LENGTH_BYTES)
+                            .order(ByteOrder.LITTLE_ENDIAN);
+        }
+        return lengths.getInt(n * FrameFormat.LENGTH_BYTES);
     }
 
     /** Bytes of the frame from an index on, read-only, in a buffer that the next call reuses. */
-    public ByteBuffer look(int fromFrameStart, int length) {
+    public ByteBuffer look(int fromFrameStart, int length) throws IOException {
+        if (length > FileView.LOADED_BYTES_MAX) {
+            return keep(fromFrameStart, length);
+        }
+        if (length == 0) {
+            return readOnlyWindow().limit(0);
+        }
+        window.require(position + fromFrameStart, length);
         int from = position - window.base + fromFrameStart;
+        return readOnlyWindow().limit(from + length).position(from);
+    }
+
+    private ByteBuffer readOnlyWindow() {
         if (lookedAt != window.bytes) {
             lookedAt = window.bytes;
             looking = window.bytes.asReadOnlyBuffer();
         }
-        return looking.limit(from + length).position(from);
+        return looking;
     }
 
-    /** Retains bytes of the frame from an index on. */
-    public ByteBuffer keep(int fromFrameStart, int length) {
+    /** Returns a read-only copy of bytes of the frame from an index on. */
+    public ByteBuffer keep(int fromFrameStart, int length) throws IOException {
         return window.keep(position + fromFrameStart, length);
     }
 }

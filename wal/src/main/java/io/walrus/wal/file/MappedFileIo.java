@@ -3,23 +3,29 @@ package io.walrus.wal.file;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.MappedRegion;
+import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.LittleEndian;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file through memory mappings: read-only at first, writable once somebody writes. The monitor is
- * held while the file is mapped or trimmed.
+ * held while the mapping is replaced.
+ *
+ * <p>Readers copy from the mapping, and pin it only for the duration of that copy. So no
+ * application can keep a deleted file mapped, or touch one that is unmapped.
  */
 public final class MappedFileIo implements UnbufferedFileIo {
 
     private final Disk disk;
     private final FileHandle handle;
 
-    /** Read-only, so that what is cut out of it for a reader needs no second buffer. */
-    private volatile ByteBuffer readable;
+    /** The only mapping, or null. */
+    private volatile MappedRegion readable;
 
+    /** The same mapping if it is writable, or null. */
     private volatile MappedRegion writable;
 
     public MappedFileIo(Disk disk, FileHandle handle) {
@@ -37,10 +43,11 @@ public final class MappedFileIo implements UnbufferedFileIo {
         DiskFile file = handle.acquire();
         try {
             synchronized (this) {
+                requireOpen();
                 MappedRegion mapped = file.map(file.size());
+                replaceMapping(mapped);
                 writable = mapped;
                 handle.mapped();
-                readable = mapped.bytes().asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN);
                 return mapped;
             }
         } finally {
@@ -66,87 +73,125 @@ public final class MappedFileIo implements UnbufferedFileIo {
     }
 
     @Override
-    public boolean keepsReservedBytes() {
-        return true;
-    }
-
-    @Override
-    public FileView window(StreamFile.Used used) throws IOException {
-        return new MappedWindow(readable());
+    public FileView window(StreamFile.Used used) {
+        return new Window(used);
     }
 
     @Override
     public ByteBuffer header() throws IOException {
-        return readable();
+        ByteBuffer header = LittleEndian.allocate(FileHeader.BYTES);
+        copy(0, header.array(), FileHeader.BYTES);
+        return header;
     }
 
-    /** The whole file, mapped. */
-    ByteBuffer readable() throws IOException {
-        ByteBuffer mapped = readable;
-        return mapped == null ? mapForReading() : mapped;
-    }
-
-    private synchronized ByteBuffer mapForReading() throws IOException {
-        if (readable == null) {
-            if (handle.isClosed()) {
-                throw new NoSuchFileException(
-                        handle.path().toString(), null, "it was closed or removed");
+    /** Copies as many of the bytes as the file has, and returns their number. */
+    private int copy(int position, byte[] to, int length) throws IOException {
+        MappedRegion mapped = readable;
+        while (mapped == null || !mapped.pin()) {
+            mapped = mapForReading();
+        }
+        try {
+            int copied = Math.max(0, Math.min(length, mapped.bytes().limit() - position));
+            if (copied > 0) {
+                mapped.bytes().get(position, to, 0, copied);
             }
+            return copied;
+        } finally {
+            mapped.unpin();
+        }
+    }
+
+    private synchronized MappedRegion mapForReading() throws IOException {
+        requireOpen();
+        if (readable == null) {
             try (DiskFile reading = disk.openReadOnly(handle.path())) {
-                readable = reading.mapReadOnly(reading.size()).bytes();
+                readable = reading.mapReadOnly(reading.size());
             }
         }
         return readable;
     }
 
+    private void requireOpen() throws NoSuchFileException {
+        if (handle.isClosed()) {
+            throw handle.gone();
+        }
+    }
+
+    private synchronized void replaceMapping(@Nullable MappedRegion next) {
+        MappedRegion previous = readable;
+        writable = null;
+        readable = next;
+        if (previous != null) {
+            previous.close();
+        }
+    }
+
     @Override
     public void force(int usedBytes) throws IOException {
         MappedRegion mapped = writable;
-        if (mapped == null) {
+        if (mapped == null || !mapped.pin()) {
             handle.force();
-        } else {
+            return;
+        }
+        try {
             handle.force(file -> file.force(mapped, 0, usedBytes));
+        } finally {
+            mapped.unpin();
         }
     }
 
     @Override
     public void trim(int usedBytes) throws IOException {
-        synchronized (this) {
-            handle.truncate(usedBytes);
-            ByteBuffer mapped = readable;
-            if (mapped != null) {
-                readable = mapped.slice(0, usedBytes).order(ByteOrder.LITTLE_ENDIAN);
-            }
-        }
+        handle.truncate(usedBytes);
     }
 
     @Override
     public synchronized void release() {
-        readable = null;
-        writable = null;
+        replaceMapping(null);
         handle.allowClosing();
     }
 
     @Override
-    public void close() throws IOException {
-        writable = null;
+    public synchronized void close() throws IOException {
+        replaceMapping(null);
         handle.close();
     }
 
-    private static final class MappedWindow extends FileView {
+    /** Copies little for a single entry, and more at a time while the reader keeps going. */
+    private final class Window extends FileView {
 
-        MappedWindow(ByteBuffer mapped) {
-            look(mapped, 0);
+        private static final int FIRST_BYTES = 1 << 10;
+
+        /**
+         * Small enough to stay in the processor's first-level cache while it is verified and used.
+         */
+        private static final int AHEAD_BYTES_MAX = 16 << 10;
+
+        private final StreamFile.Used used;
+        private ByteBuffer copied = LittleEndian.allocate(0);
+        private int aheadBytes = FIRST_BYTES;
+
+        Window(StreamFile.Used used) {
+            this.used = used;
+            look(copied, 0);
         }
 
         @Override
-        boolean read(int position, int length) {
-            return false;
-        }
-
-        @Override
-        ByteBuffer keep(int position, int length) {
-            return slice(position, length);
+        boolean read(int position, int length) throws IOException {
+            // The file may have holes after its used bytes, or may have been cut there.
+            int available = used.bytes() - position;
+            if (length > available) {
+                return false;
+            }
+            boolean continues = base < position && position - end() < aheadBytes && end() > 0;
+            aheadBytes = continues ? Math.min(AHEAD_BYTES_MAX, 2 * aheadBytes) : FIRST_BYTES;
+            int wanted = Math.min(Math.max(length, aheadBytes), available);
+            if (copied.capacity() < wanted) {
+                copied = LittleEndian.allocate(wanted);
+            }
+            int got = copy(position, copied.array(), wanted);
+            look(copied.limit(got), position);
+            return length <= got;
         }
     }
 }

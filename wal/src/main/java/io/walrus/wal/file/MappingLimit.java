@@ -8,7 +8,7 @@ import io.walrus.wal.disk.Mappings;
  */
 public final class MappingLimit {
 
-    /** Unmapping pauses the process, so this part of the limit is requested between two runs. */
+    /** Unmapping syncs the whole log, so this part of the limit is requested between two runs. */
     private static final int PART_BETWEEN_RUNS = 8;
 
     private final Mappings mappings;
@@ -31,6 +31,9 @@ public final class MappingLimit {
 
     /** Whether one more file may be mapped. */
     synchronized boolean allowsAnother() {
+        if (mappings.max() == 0) {
+            return false;
+        }
         int count = mappings.count();
         if (requestsUntilRun > 0) {
             requestsUntilRun--;
@@ -41,12 +44,9 @@ public final class MappingLimit {
         return count < mappings.max() / 4 * 3;
     }
 
-    /** Idle files have given up their mappings: frees them. */
-    public void unmapped() {
-        mappings.collect();
-        synchronized (this) {
-            requestsUntilRun = mappings.max() / PART_BETWEEN_RUNS;
-            isRunning = false;
-        }
+    /** Reports that the idle files have been unmapped. */
+    public synchronized void unmapped() {
+        requestsUntilRun = mappings.max() / PART_BETWEEN_RUNS;
+        isRunning = false;
     }
 }

@@ -81,10 +81,5 @@ final class ReadAhead {
         private void look(Seen at) {
             look(at.bytes(), at.base());
         }
-
-        @Override
-        ByteBuffer keep(int position, int length) {
-            return copy(position, length);
-        }
     }
 }

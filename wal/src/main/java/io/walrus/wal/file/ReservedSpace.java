@@ -81,22 +81,31 @@ public final class ReservedSpace {
      * retries.
      */
     public <T> T lend(Supplier<T> work) {
+        return lend(work, 0);
+    }
+
+    /** Like {@link #lend}, but leaves half of the reserve to cursors and deletions. */
+    public <T> T lendHalf(Supplier<T> work) {
+        return lend(work, wantedBytes / 2);
+    }
+
+    private <T> T lend(Supplier<T> work, long keptBytesMin) {
         while (true) {
             try {
                 return work.get();
             } catch (WalException refused) {
-                if (refused.kind() != WalException.Kind.FULL || !giveUpSome()) {
+                if (refused.kind() != WalException.Kind.FULL || !giveUpSome(keptBytesMin)) {
                     throw refused;
                 }
             }
         }
     }
 
-    private synchronized boolean giveUpSome() {
-        if (keptBytes == 0) {
+    private synchronized boolean giveUpSome(long keptBytesMin) {
+        if (keptBytes <= keptBytesMin) {
             return false;
         }
-        long rest = Math.max(0, keptBytes - STEP_BYTES);
+        long rest = Math.max(keptBytesMin, keptBytes - STEP_BYTES);
         try (DiskFile file = disk.open(path)) {
             file.truncate(rest);
             keptBytes = rest;

@@ -142,6 +142,11 @@ public final class StreamFile {
         indexed = true;
     }
 
+    /** Whether deleting this file frees more space than a new first file would take. */
+    public boolean isWorthReplacing() {
+        return usedBytes > FileFactory.SMALLEST_BYTES;
+    }
+
     /** Some of its bytes are not known to be durable. */
     public boolean isBehind() {
         return header != null && durableBytes < usedBytes;

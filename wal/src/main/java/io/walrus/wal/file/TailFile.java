@@ -11,11 +11,13 @@ import java.util.zip.CRC32C;
  */
 final class TailFile {
 
+    private final MappedRegion region;
     private final ByteBuffer bytes;
     private final ByteBuffer view;
     private final CRC32C crc = new CRC32C();
 
     TailFile(MappedRegion region) {
+        this.region = region;
         bytes = region.bytes();
         view = bytes.duplicate();
     }
@@ -37,5 +39,9 @@ final class TailFile {
     /** Clears the copy; its frames are in the stream file. */
     void clear() {
         TailHeader.clear(bytes);
+    }
+
+    void unmap() {
+        region.close();
     }
 }

@@ -82,4 +82,10 @@ public final class TailFiles {
     synchronized long bytesOnDisk() {
         return (long) made.size() * SLOT_BYTES;
     }
+
+    /** Unmaps the tail files. Call this after all stream files are closed. */
+    synchronized void close() {
+        free.forEach(TailFile::unmap);
+        free.clear();
+    }
 }

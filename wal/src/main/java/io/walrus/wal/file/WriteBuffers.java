@@ -63,6 +63,13 @@ public final class WriteBuffers {
         }
     }
 
+    /** Unmaps the copies. Call this after all stream files are closed. */
+    public void close() {
+        if (tailFiles != null) {
+            tailFiles.close();
+        }
+    }
+
     public long bytesOnDisk() {
         return tailFiles == null ? 0 : tailFiles.bytesOnDisk();
     }

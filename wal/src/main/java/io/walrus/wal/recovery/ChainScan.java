@@ -1,6 +1,5 @@
 package io.walrus.wal.recovery;
 
-import io.walrus.wal.Backend;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.ChannelFileIo;
@@ -22,7 +21,7 @@ import java.util.Set;
 final class ChainScan {
 
     private final Disk disk;
-    private final Backend backend;
+
     private final List<RecoveredFile> files;
     private final Set<Integer> blank;
     private final List<FrameScan> scans = new ArrayList<>();
@@ -41,9 +40,9 @@ final class ChainScan {
      * @param files with their headers; some may be damaged
      * @param blank numbers of files that were there and held nothing at all
      */
-    ChainScan(Disk disk, Backend backend, List<RecoveredFile> files, Set<Integer> blank) {
+    ChainScan(Disk disk, List<RecoveredFile> files, Set<Integer> blank) {
         this.disk = disk;
-        this.backend = backend;
+
         this.files = files;
         this.blank = blank;
         this.durableFrom = new boolean[files.size() + 1];
@@ -75,7 +74,7 @@ final class ChainScan {
             return null;
         }
         try (DiskFile file = disk.openReadOnly(found.path())) {
-            var scan = new FrameScan(ChannelFileIo.wideWindow(file, backend), found);
+            var scan = new FrameScan(ChannelFileIo.wideWindow(file), found);
             scan.run();
             bytesScanned += scan.end();
             return scan;

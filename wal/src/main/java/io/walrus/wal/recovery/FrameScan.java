@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads every frame of a file that was being written when the log stopped, and decides how much of
@@ -74,11 +75,15 @@ public final class FrameScan {
     }
 
     void run() throws IOException {
-        run((bytes, at) -> {});
+        scan(null);
     }
 
     /** Looks; {@link #decide} says what it means. */
     public void run(FrameVisitor visitor) throws IOException {
+        scan(visitor);
+    }
+
+    private void scan(@Nullable FrameVisitor visitor) throws IOException {
         while (true) {
             if (isNext(position, nextOffset)) {
                 take(visitor);
@@ -141,9 +146,12 @@ public final class FrameScan {
         keepDamagedLast();
     }
 
-    private void take(FrameVisitor visitor) throws IOException {
+    private void take(@Nullable FrameVisitor visitor) throws IOException {
+        if (visitor != null) {
+            window.require(position, FrameFormat.frameBytes(window.bytes, position - window.base));
+            visitor.frame(window.bytes, position - window.base);
+        }
         int at = position - window.base;
-        visitor.frame(window.bytes, at);
         index.offer(nextOffset, position);
         durableSeen = Math.max(durableSeen, FrameFormat.durable(window.bytes, at));
         timestampMillis = Math.max(timestampMillis, FrameFormat.timestampMillis(window.bytes, at));
@@ -172,8 +180,8 @@ public final class FrameScan {
 
     private boolean isWhole(int at) throws IOException {
         return looksLikeFrame(at)
-                && window.load(at, FrameFormat.frameBytes(window.bytes, at - window.base))
-                && FrameFormat.isWhole(window.bytes, window.view, crc, at - window.base);
+                && window.isWholeFrame(
+                        at, FrameFormat.frameBytes(window.bytes, at - window.base), crc);
     }
 
     private int nextWholeFrame(int from) throws IOException {

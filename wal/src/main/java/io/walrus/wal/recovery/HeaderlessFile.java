@@ -73,7 +73,7 @@ final class HeaderlessFile {
                         bytes - at,
                         (int) streamId,
                         FrameFormat.salt(window.bytes, at - window.base))
-                && window.load(at, FrameFormat.frameBytes(window.bytes, at - window.base))
-                && FrameFormat.isWhole(window.bytes, window.view, crc, at - window.base);
+                && window.isWholeFrame(
+                        at, FrameFormat.frameBytes(window.bytes, at - window.base), crc);
     }
 }

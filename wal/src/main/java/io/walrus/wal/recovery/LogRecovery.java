@@ -81,7 +81,6 @@ public final class LogRecovery {
     public RecoveredStream recover(StreamRecord record, FileFactory files) throws IOException {
         return new StreamRecovery(
                         disk,
-                        options.backend(),
                         files,
                         record,
                         LogLayout.streamIn(options.directory(), record.id()),

@@ -1,6 +1,5 @@
 package io.walrus.wal.recovery;
 
-import io.walrus.wal.Backend;
 import io.walrus.wal.WalException;
 import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Disk;
@@ -35,7 +34,7 @@ final class StreamRecovery {
     private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{8}\\.log");
 
     private final Disk disk;
-    private final Backend backend;
+
     private final FileFactory files;
     private final StreamRecord record;
     private final RecoveryReportBuilder findings;
@@ -54,14 +53,13 @@ final class StreamRecovery {
      */
     StreamRecovery(
             Disk disk,
-            Backend backend,
             FileFactory files,
             StreamRecord record,
             Path dir,
             RecoveryReportBuilder findings,
             boolean distrusted) {
         this.disk = disk;
-        this.backend = backend;
+
         this.files = files;
         this.record = record;
         this.findings = findings;
@@ -92,7 +90,10 @@ final class StreamRecovery {
         } else {
             findEnd(found);
         }
-        if (dropped) {
+        // File numbers start again in an empty directory, so a power cut must not restore old
+        // files.
+        boolean wasEmptied = seqs.isEmpty() && record.startOffset() > 0 && disk.exists(dir);
+        if (dropped || wasEmptied) {
             disk.syncDirectory(dir);
         }
         return new RecoveredStream(found, highestSeq, endOffset, timestampMillis, stopped, lost);
@@ -307,7 +308,7 @@ final class StreamRecovery {
             return end;
         }
         try (DiskFile file = disk.openReadOnly(found.path())) {
-            var frames = new FrameReader(found.file(), ChannelFileIo.wideWindow(file, backend));
+            var frames = new FrameReader(found.file(), ChannelFileIo.wideWindow(file));
             frames.seekFirst();
             end = frames.endOffset();
             while (frames.nextWhole()) {
@@ -328,7 +329,7 @@ final class StreamRecovery {
     }
 
     private void findEnd(List<RecoveredFile> found) throws IOException {
-        var scan = new ChainScan(disk, backend, found, blank);
+        var scan = new ChainScan(disk, found, blank);
         int kept = scan.run(record.startOffset());
         FrameScan last = kept == 0 ? null : scan.scan(kept - 1);
         RecoveredStream.Lost first = lost(found, kept, last);
@@ -380,7 +381,7 @@ final class StreamRecovery {
     private void leaveOutUnused(RecoveredFile found) throws IOException {
         if (found.header() != null && found.header().fileBytes() == found.bytes()) {
             try (DiskFile file = disk.openReadOnly(found.path())) {
-                var scan = new FrameScan(ChannelFileIo.wideWindow(file, backend), found);
+                var scan = new FrameScan(ChannelFileIo.wideWindow(file), found);
                 scan.run();
                 int end = scan.end() + scan.garbageBytes();
                 found.file().foundIndexed(found.header(), end, end, scan.nextOffset());
@@ -393,10 +394,18 @@ final class StreamRecovery {
         return found.isEmpty() ? 0 : endOf(found.get(found.size() - 1));
     }
 
-    /** A file that ends before the start has a place for none of the entries that come next. */
+    /**
+     * Drops a last file whose entries are all before the start. If it ends before the start, it has
+     * no place for the next entries. If it ends there, the process died before it could delete the
+     * file.
+     */
     private void dropBehindStart(List<RecoveredFile> found, long end) throws IOException {
         RecoveredFile last = found.isEmpty() ? null : found.get(found.size() - 1);
-        if (last != null && last.header() != null && end < record.startOffset()) {
+        if (last == null || last.header() == null) {
+            return;
+        }
+        if (end < record.startOffset()
+                || end == record.startOffset() && last.file().isWorthReplacing()) {
             found.remove(last);
             drop(last);
         }

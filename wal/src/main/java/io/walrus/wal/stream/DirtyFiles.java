@@ -38,6 +38,14 @@ public final class DirtyFiles {
         queue.add(file);
     }
 
+    /** Drops the removed files of a stream, since a log may never sync. No sync may run. */
+    public void forgetRemoved(Stream stream) {
+        queue.removeIf(
+                one ->
+                        one.stream() == stream
+                                && (stream.isRemoved() || !stream.chain().holds(one.file())));
+    }
+
     /** Counts them one by one. */
     public int count() {
         return queue.size();

@@ -7,6 +7,7 @@ import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
 /**
  * Goes from entry to entry of a stream, through frames and files, up to the end that was visible at
@@ -49,14 +50,15 @@ final class EntryReader {
     }
 
     /**
-     * Goes to the next entry; false at the end, and before a damaged entry.
+     * Goes to the next entry; false at the end, and before an entry that is damaged or was removed
+     * meanwhile.
      *
      * @throws WalException DAMAGED if the first entry cannot be read
      */
     boolean next() {
         if (isWithinFrame()) {
             payloadAt += payloadBytes;
-            payloadBytes = frame.lengthOf((int) (next - frame.firstOffset()));
+            payloadBytes = lengthOf((int) (next - frame.firstOffset()));
         } else if (nextFrame()) {
             findPayload();
         } else {
@@ -81,9 +83,7 @@ final class EntryReader {
     void visit(long endOffset, EntryVisitor visitor) {
         boolean isWanted;
         do {
-            isWanted =
-                    visitor.visit(
-                            offset(), frame.timestampMillis(), frame.look(payloadAt, payloadBytes));
+            isWanted = visitor.visit(offset(), frame.timestampMillis(), payload());
             if (isWanted && next < endOffset && !frame.isBatch()) {
                 isWanted = frame.visitFollowing(Math.min(endOffset, fileEnd), visitor);
                 next = frame.endOffset();
@@ -105,14 +105,16 @@ final class EntryReader {
             }
             return next < end && (frame == null || next == fileEnd) && nextFile();
         } catch (IOException failed) {
-            throw explained(failed);
+            if (next == first || !stream.isDeleted() && next >= stream.startOffset()) {
+                throw explained(failed);
+            }
         } catch (WalException damaged) {
             if (next == first) {
                 throw damaged;
             }
-            frame = null;
-            return false;
         }
+        frame = null;
+        return false;
     }
 
     private boolean nextFile() throws IOException {
@@ -136,9 +138,25 @@ final class EntryReader {
         int index = (int) (next - frame.firstOffset());
         payloadAt = FrameFormat.HEADER_BYTES + frame.count() * FrameFormat.LENGTH_BYTES;
         for (int before = 0; before < index; before++) {
-            payloadAt += frame.lengthOf(before);
+            payloadAt += lengthOf(before);
         }
-        payloadBytes = frame.lengthOf(index);
+        payloadBytes = lengthOf(index);
+    }
+
+    private int lengthOf(int index) {
+        try {
+            return frame.lengthOf(index);
+        } catch (IOException failed) {
+            throw explained(failed);
+        }
+    }
+
+    private ByteBuffer payload() {
+        try {
+            return frame.look(payloadAt, payloadBytes);
+        } catch (IOException failed) {
+            throw explained(failed);
+        }
     }
 
     /** More entries were appended together with this one. */
@@ -164,7 +182,12 @@ final class EntryReader {
 
     /** This entry, valid for as long as the caller likes. */
     Entry keep() {
-        return new Entry(offset(), frame.timestampMillis(), frame.keep(payloadAt, payloadBytes));
+        try {
+            return new Entry(
+                    offset(), frame.timestampMillis(), frame.keep(payloadAt, payloadBytes));
+        } catch (IOException failed) {
+            throw explained(failed);
+        }
     }
 
     /** The last file that starts at or before an offset. */

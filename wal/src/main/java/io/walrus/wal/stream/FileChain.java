@@ -1,5 +1,6 @@
 package io.walrus.wal.stream;
 
+import io.walrus.wal.Retention;
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
@@ -25,10 +26,24 @@ public final class FileChain {
     private static final int RESERVED_FILE_BYTES_MAX = 64 << 10;
     private static final StreamFile[] NONE = {};
 
+    /**
+     * Retention deletes whole files, so a file ends once it holds this fraction of a limit.
+     * Otherwise one file could fill the disk and never become eligible.
+     */
+    public static final int FILES_PER_LIMIT = 4;
+
+    /** Files do not end early below this size, because each new file costs a sync. */
+    private static final int EARLY_END_BYTES_MIN = 4 << 20;
+
     private final StreamContext engine;
     private final long streamId;
     private final Path dir;
     private final boolean isReserved;
+    private final Retention limits;
+
+    /** The number of the last file that retention wants to end because of its age. */
+    private volatile int agedSeq;
+
     private volatile StreamFile[] files = NONE;
     private CompletableFuture<StreamFile> next;
     private int lastSeq;
@@ -42,7 +57,8 @@ public final class FileChain {
     /**
      * @param isReserved it may use the reserve of a full disk, and takes little of it at a time
      */
-    FileChain(StreamContext engine, long streamId, boolean isReserved) {
+    FileChain(StreamContext engine, long streamId, boolean isReserved, Retention limits) {
+        this.limits = limits;
         this.isReserved = isReserved;
         this.engine = engine;
         this.streamId = streamId;
@@ -93,6 +109,26 @@ public final class FileChain {
     public void found(StreamFile[] found, int highestSeq) {
         files = found;
         lastSeq = highestSeq;
+    }
+
+    /** Whether a frame can be appended to the last file. */
+    boolean hasRoom(long nextOffset, int paddedFrameBytes) {
+        StreamFile last = last();
+        return last != null
+                && paddedFrameBytes <= last.sizeBytes() - last.usedBytes()
+                && !endsEarly(last, nextOffset);
+    }
+
+    private boolean endsEarly(StreamFile last, long nextOffset) {
+        return last.usedBytes() >= EARLY_END_BYTES_MIN
+                && (last.usedBytes() >= limits.bytes() / FILES_PER_LIMIT
+                        || nextOffset - last.firstOffset() >= limits.entries() / FILES_PER_LIMIT
+                        || last.seq() == agedSeq);
+    }
+
+    /** Reports that a file spans its share of the age limit. Any thread. */
+    public void aged(StreamFile file) {
+        agedSeq = file.seq();
     }
 
     /** The last file is half full: creates the next one in the background if it is large. */
@@ -254,11 +290,17 @@ public final class FileChain {
         }
     }
 
-    /** Removes the files that end at or before an offset from the chain, and returns them. */
-    public StreamFile[] dropBefore(long offset) {
+    /**
+     * Removes the files that end at or before an offset from the chain, and returns them. That may
+     * include the last one; the next append then begins a new file.
+     */
+    StreamFile[] dropBefore(long offset, long nextOffset) {
         StreamFile[] now = files;
         int count = 0;
         while (count + 1 < now.length && now[count + 1].firstOffset() <= offset) {
+            count++;
+        }
+        if (offset == nextOffset && count < now.length && now[count].isWorthReplacing()) {
             count++;
         }
         files = Arrays.copyOfRange(now, count, now.length);
@@ -285,8 +327,17 @@ public final class FileChain {
         }
     }
 
+    /**
+     * Deletes the preallocated file if it is the only one, which recovery would report as a loss.
+     */
+    void discardAheadIfEmpty() throws IOException {
+        if (files.length == 0) {
+            discardAhead();
+        }
+    }
+
     /** Deletes the preallocated file. */
-    public void discardAhead() throws IOException {
+    void discardAhead() throws IOException {
         StreamFile ahead = takeAhead();
         if (ahead != null) {
             discard(ahead);

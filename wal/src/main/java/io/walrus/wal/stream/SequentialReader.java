@@ -13,7 +13,7 @@ public final class SequentialReader {
 
     private final Stream stream;
 
-    /** Weak, or an idle cursor would keep a removed file mapped, and its space used. */
+    /** Weak, so that idle cursors do not keep their read buffers. */
     private WeakReference<EntryReader> last = new WeakReference<>(null);
 
     /** The last read did not throw. */

@@ -1,15 +1,18 @@
 package io.walrus.wal.stream;
 
 import io.walrus.wal.WalException;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.file.FileIo;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
+import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.LogHealth;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
@@ -57,7 +60,7 @@ public final class Stream implements FileIo.Ends {
         this.id = id;
         this.name = name;
         this.isReserved = engine.reserve().isFor(name);
-        this.chain = new FileChain(engine, id, isReserved);
+        this.chain = new FileChain(engine, id, isReserved, engine.retention().apply(name));
     }
 
     /** Sets what recovery found; before the stream is visible. */
@@ -147,9 +150,8 @@ public final class Stream implements FileIo.Ends {
 
     private boolean takesAtOnce(int frameBytes) {
         StreamFile file = chain.last();
-        return file != null
+        return chain.hasRoom(nextOffset, FrameFormat.padded(frameBytes))
                 && !isReserved
-                && FrameFormat.padded(frameBytes) <= file.sizeBytes() - file.usedBytes()
                 && file.isFilledTo(file.usedBytes() + frameBytes)
                 && file.bytes().takesAtOnce(file.usedBytes(), frameBytes);
     }
@@ -228,8 +230,7 @@ public final class Stream implements FileIo.Ends {
     }
 
     private StreamFile fileFor(int paddedBytes) throws IOException {
-        StreamFile file = chain.last();
-        if (file == null || paddedBytes > file.sizeBytes() - file.usedBytes()) {
+        if (!chain.hasRoom(nextOffset, paddedBytes)) {
             try {
                 return chain.extend(nextOffset, paddedBytes);
             } catch (WalException refused) {
@@ -239,7 +240,7 @@ public final class Stream implements FileIo.Ends {
                 throw refused;
             }
         }
-        return file;
+        return chain.last();
     }
 
     private void put(StreamFile file, FrameBody body, int frameBytes) throws IOException {
@@ -302,21 +303,20 @@ public final class Stream implements FileIo.Ends {
         pending.file = file;
         pending.position = file.usedBytes() - FrameFormat.padded(frameBytes);
         pending.frameBytes = frameBytes;
-        if (JournalRecord.holds(frameBytes)) {
-            pending.frame = file.bytes().keepsReservedBytes() ? viewed : copy(viewed, frameBytes);
-        }
         pending.at = file.bytes().index(pending.position);
+        if (file.bytes().keepsReservedBytes()) {
+            pending.frame = viewed;
+        } else if (JournalRecord.holds(frameBytes)) {
+            pending.frame =
+                    LittleEndian.allocate(frameBytes).put(0, viewed, pending.at, frameBytes);
+            pending.at = 0;
+        }
         pending.endOffset = nextOffset;
         pending.count = body.count();
         pending.payloadBytes = body.payloadBytes();
         pending.result = nextOffset - body.count();
         engine.acks().submit(pending);
         return pending;
-    }
-
-    private static ByteBuffer copy(ByteBuffer from, int length) {
-        ByteBuffer copy = ByteBuffer.allocate(length).order(from.order());
-        return copy.put(0, from, 0, length);
     }
 
     /** Makes entries visible up to an offset. Called in order, by one thread at a time. */
@@ -385,6 +385,40 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
+    /**
+     * Moves the start forward, and returns the files that have no entries left. The caller must
+     * close and delete them. No sync may run.
+     */
+    public StreamFile[] truncateBefore(long offset) {
+        lock.lock();
+        try {
+            startOffset = offset;
+            return chain.dropBefore(offset, nextOffset);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Closes a file that {@link #truncateBefore} returned. */
+    public void closeDropped(StreamFile file) throws IOException {
+        lock.lock();
+        try {
+            Closeables.all(List.of(file.bytes()::close, chain::discardAheadIfEmpty));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Closes all files, under the lock because an append must not touch an unmapped file. */
+    public void closeFiles() throws IOException {
+        lock.lock();
+        try {
+            Closeables.all(List.of(chain::discardAhead, chain::close));
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Refuses further appends; returns the end offset, which may not be durable yet. */
     public long stopForSeal() {
         lock.lock();
@@ -407,10 +441,6 @@ public final class Stream implements FileIo.Ends {
     /** Refuses appends and reads, or admits them again if the deletion failed. */
     public void markDeleted(boolean value) {
         locked(() -> deleted = value);
-    }
-
-    public void startAt(long offset) {
-        startOffset = Math.max(startOffset, offset);
     }
 
     public long id() {

@@ -1,5 +1,6 @@
 package io.walrus.wal.stream;
 
+import io.walrus.wal.Retention;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
@@ -8,6 +9,7 @@ import io.walrus.wal.health.LogHealth;
 import io.walrus.wal.thread.EnginePool;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.function.Function;
 
 /**
  * What every stream of a log shares.
@@ -26,6 +28,7 @@ import java.time.Clock;
  * @param dirty who must be forced
  * @param salts random numbers, one per file
  * @param clock wall clock of the timestamps
+ * @param retention returns the limits of a topic
  * @param observer gets notified of appends
  */
 public record StreamContext(
@@ -42,4 +45,5 @@ public record StreamContext(
         DirtyFiles dirty,
         java.util.function.IntSupplier salts,
         Clock clock,
+        Function<String, Retention> retention,
         WalObserver observer) {}

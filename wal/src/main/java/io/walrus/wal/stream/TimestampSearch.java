@@ -24,12 +24,17 @@ public final class TimestampSearch {
     /** The first visible entry that can be read and is not older; empty if there is none. */
     public static OptionalLong offsetAt(Stream stream, Instant time) {
         long end = stream.visibleEnd();
+        long start = stream.startOffset();
         try {
-            long found =
-                    new TimestampSearch(stream).search(stream.startOffset(), end, millis(time));
+            long found = new TimestampSearch(stream).search(start, end, millis(time));
             return found < end ? OptionalLong.of(found) : OptionalLong.empty();
         } catch (IOException failed) {
             stream.requireOpen();
+            stream.requireNotDeleted();
+            if (stream.startOffset() > start) {
+                // The file may have been removed during the search.
+                return offsetAt(stream, time);
+            }
             throw new WalException(
                     WalException.Kind.IO,
                     "reading " + stream.name() + " failed: " + failed,

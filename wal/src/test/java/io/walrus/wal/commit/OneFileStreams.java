@@ -1,6 +1,7 @@
 package io.walrus.wal.commit;
 
 import io.walrus.wal.LogOnDisk;
+import io.walrus.wal.Retention;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
@@ -85,6 +86,7 @@ final class OneFileStreams {
                 dirty,
                 null,
                 null,
+                topic -> Retention.FOREVER,
                 WalObserver.NONE);
     }
 

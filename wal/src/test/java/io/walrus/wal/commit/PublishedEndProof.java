@@ -4,6 +4,7 @@ import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.f
 
 import io.walrus.wal.Backend;
 import io.walrus.wal.Entry;
+import io.walrus.wal.Retention;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.file.FileFactory;
@@ -78,6 +79,7 @@ public final class PublishedEndProof {
                                 new DirtyFiles(openFiles),
                                 () -> 7,
                                 Clock.systemUTC(),
+                                topic -> Retention.FOREVER,
                                 WalObserver.NONE),
                         1,
                         "topic");

@@ -207,12 +207,12 @@ final class BufferedFileIoTest {
 
     @Test
     void withoutRoomFramesGoThroughTheMapping() throws IOException {
-        assertThat(room.acquire(TAIL_BYTES + 1)).isTrue();
+        ByteBuffer taken = room.acquire(TAIL_BYTES + 1);
         append('a');
         assertThat(inTheFile(0, FRAME_BYTES)).containsOnly('a');
         assertThat(bytes.hasBuffer()).isFalse();
         assertReadable("a");
-        room.release(TAIL_BYTES + 1);
+        room.release(taken, () -> true);
         append('b');
         assertThat(bytes.hasBuffer()).isTrue();
         assertReadable("ab");
@@ -265,7 +265,7 @@ final class BufferedFileIoTest {
         memory.put(0, LogOnDisk.bytes("z".repeat(TAIL_BYTES)));
         var before = new WriteBuffer(memory, 0);
         var after = new WriteBuffer(memory, FRAME_BYTES);
-        Deque<WriteBuffer> seen = new ArrayDeque<>(List.of(before, after, after));
+        Deque<WriteBuffer> seen = new ArrayDeque<>(List.of(before, after, after, after));
         var window = new BufferedFileView(() -> used, seen::remove, mapped);
         assertThat(window.load(0, FRAME_BYTES)).isTrue();
         assertThat(window.keep(0, 1).get(0)).isEqualTo((byte) 'a');

@@ -15,7 +15,7 @@ public final class ChangedDisk {
         return returning(disk, "availableBytes", bytes);
     }
 
-    public static Disk withMappings(Disk disk, IntSupplier count, int max, Runnable collect) {
+    public static Disk withMappings(Disk disk, IntSupplier count, int max) {
         return returning(
                 disk,
                 "mappings",
@@ -28,11 +28,6 @@ public final class ChangedDisk {
                     @Override
                     public int max() {
                         return max;
-                    }
-
-                    @Override
-                    public void collect() {
-                        collect.run();
                     }
                 });
     }

@@ -485,9 +485,6 @@ public final class SimulatedDisk implements Disk {
             public int max() {
                 return 1 << 20;
             }
-
-            @Override
-            public void collect() {}
         };
     }
 

@@ -126,9 +126,10 @@ final class UringDiskTest {
             file.write(0, ByteBuffer.wrap(random(9_000)));
             disk.rename(dir.resolve("before"), dir.resolve("after"));
             disk.create(dir.resolve("before")).close();
-            MappedRegion region = file.map(9_000);
-            region.bytes().put(1, (byte) 99);
-            file.force(region, 0, 9_000);
+            try (MappedRegion region = file.map(9_000)) {
+                region.bytes().put(1, (byte) 99);
+                file.force(region, 0, 9_000);
+            }
             assertThat(read(file, 1, 1)).containsExactly(99);
             file.truncate(5_000);
             assertThat(Files.size(dir.resolve("after"))).isEqualTo(5_000);
