@@ -122,15 +122,9 @@ public final class LoopDisk implements AutoCloseable {
         if (mounted) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(PATIENCE_SECONDS))
-                    .until(() -> collected() && status("umount", mount.toString()) == 0);
+                    .until(() -> status("umount", mount.toString()) == 0);
             mounted = false;
         }
-    }
-
-    /** Mappings of files live until they are collected, and keep the file system busy. */
-    private static boolean collected() {
-        System.gc();
-        return true;
     }
 
     @Override

@@ -104,10 +104,7 @@ final class WarmUp {
         // The JVM discards compiled code when a node stops for the first time, so one stops early.
         int rounds = onScratchNode(FIRST_ROUNDS);
         rounds += awaitTurn() ? onScratchNode(Integer.MAX_VALUE) : 0;
-        if (!isStopped() && realEntries.getAsLong() == 0) {
-            // An idle node would keep the grown heap.
-            System.gc();
-        }
+
         return rounds;
     }
 
