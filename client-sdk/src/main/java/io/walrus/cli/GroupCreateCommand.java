@@ -1,6 +1,10 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.Place;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -11,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group create TOPIC GROUP}. */
 @CommandLine.Command(
         name = "create",
-        description = "Create a group, or change the settings of one that exists.",
+        description = "Create a group, or change the given settings of an existing one.",
         mixinStandardHelpOptions = true)
 final class GroupCreateCommand implements Runnable {
 
@@ -23,24 +27,21 @@ final class GroupCreateCommand implements Runnable {
     @Option(
             names = "--from",
             paramLabel = "PLACE",
-            defaultValue = "beginning",
             description =
-                    "The first entry of a new group: beginning, end, SEGMENT:OFFSET or a time such as -1h. Default beginning.")
+                    "The first entry of a new group: beginning, end, SEGMENT:OFFSET or a time such as -1h. Default beginning. An existing group cannot be moved.")
     private String from;
 
     @Option(
             names = "--deliveries",
             paramLabel = "N",
-            defaultValue = "10",
             description =
-                    "After so many deliveries without an acknowledgement an entry becomes a dead letter; 0: never. Default 10.")
-    private int deliveries;
+                    "After so many deliveries without an acknowledgement an entry becomes a dead letter; 0: never. Default for a new group: 10.")
+    private Integer deliveries;
 
     @Option(
             names = "--dead-letters",
             paramLabel = "TOPIC",
-            defaultValue = "",
-            description = "The topic for dead letters. Default TOPIC.GROUP.dead.")
+            description = "The topic for dead letters. Default for a new group: TOPIC.GROUP.dead.")
     private String deadLetters;
 
     @Option(
@@ -53,19 +54,67 @@ final class GroupCreateCommand implements Runnable {
     public void run() {
         CommandLine command = spec.commandLine();
         group.check(command);
-        PlaceParser place = PlaceParser.parse(command, "--from", from);
+        PlaceParser place = PlaceParser.parse(command, "--from", from == null ? "beginning" : from);
         ServerConnection connection = parent.root().connect(command, server);
-        var options =
-                new TopicGroupOptions()
-                        .setStart(place.in(connection.client(), group.topic()))
-                        .setDeliveriesMax(deliveries)
-                        .setDeadLetters(deadLetters)
-                        .setOrderedByKey(isByKey);
+        Place start = place.in(connection.client(), group.topic());
+        String outcome = from == null ? "OK" : checkStart(connection, start, place.isFixed());
+        var options = new TopicGroupOptions().setStart(start).setOrderedByKey(isByKey);
+        if (deliveries != null) {
+            options.setDeliveriesMax(deliveries);
+        }
+        if (deadLetters != null) {
+            options.setDeadLetters(deadLetters);
+        }
         try {
             ServerConnection.await(group.in(connection).create(options));
         } catch (IllegalArgumentException illegal) {
             throw new CommandLine.ParameterException(command, illegal.getMessage());
         }
-        parent.root().note("OK");
+        parent.root().note(outcome);
+    }
+
+    /**
+     * Returns what to print on success. An existing group cannot be moved, but scripts repeat the
+     * command that created it. So the command fails only if it cannot be such a repetition.
+     */
+    private String checkStart(ServerConnection connection, Place start, boolean isFixed) {
+        var question = new GroupCommand.State(group.topic(), group.name());
+        Reply reply = connection.ask(question);
+        if (reply instanceof Reply.Err err) {
+            return switch (err.code()) {
+                case NO_GROUP, NO_TOPIC -> "OK";
+                case FORBIDDEN ->
+                        "warning: this token may not see whether %s existed; if it did, --from was not applied"
+                                .formatted(group);
+                default -> throw ServerConnection.refused(err);
+            };
+        }
+        var state = new JsonObject(((Reply.Json) reply).text());
+        var position = new Place(state.getInteger("segment"), state.getLong("offset"));
+        String cure =
+                "To apply --from, discard the group's progress with 'walrus group delete %s %s --yes' and repeat this command"
+                        .formatted(group.topic(), group.name());
+        if (!mayBeRepetition(state, position, start, isFixed)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    ("%s already exists and is at %s, and --from %s cannot move it, so nothing was changed."
+                                    + " %s. To change only its settings, omit --from")
+                            .formatted(group, position, from, cure));
+        }
+        return "warning: --from %s was not applied, because %s already exists; it stays at %s. %s"
+                .formatted(from, group, position, cure);
+    }
+
+    /** Nobody knows which place {@code end} or a time stood for when the group was created. */
+    private static boolean mayBeRepetition(
+            JsonObject state, Place position, Place start, boolean isFixed) {
+        if (!isFixed) {
+            return true;
+        }
+        // The start is unknown once a node of an earlier release has coordinated the group.
+        return state.containsKey("start_segment")
+                ? start.equals(
+                        new Place(state.getInteger("start_segment"), state.getLong("start_offset")))
+                : start.compareTo(position) <= 0;
     }
 }

@@ -18,6 +18,10 @@ final class GroupName {
         return topic;
     }
 
+    String name() {
+        return name;
+    }
+
     /** Checks both before anything is sent. */
     GroupName check(CommandLine command) {
         WalrusCommand.topic(command, topic);

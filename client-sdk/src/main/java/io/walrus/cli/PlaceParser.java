@@ -61,6 +61,11 @@ final class PlaceParser {
                 null);
     }
 
+    /** Whether the text means the same place whenever it is used, unlike {@code end} or a time. */
+    boolean isFixed() {
+        return named != null;
+    }
+
     boolean isEnd() {
         return named == null && time == null;
     }

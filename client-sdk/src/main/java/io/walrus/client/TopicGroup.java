@@ -59,8 +59,41 @@ public final class TopicGroup {
                                         reply -> null));
     }
 
-    /** Creates the group, or changes the settings of one that exists, which goes on where it is. */
+    /**
+     * Creates the group, or changes the settings of an existing one. An existing group keeps its
+     * position, its order and every setting that the options do not set.
+     *
+     * <p>The settings to keep are read first, so a change that somebody else makes at the same
+     * moment may be overwritten.
+     */
     public Future<Void> create(TopicGroupOptions options) {
+        var given = new TopicGroupOptions(options);
+        // Checks the options here, where the caller gets the exception.
+        GroupCommand asGiven = settingsCommand(given);
+        if (given.isComplete()) {
+            return done(asGiven);
+        }
+        return client.send(stateCommand())
+                .compose(
+                        reply ->
+                                done(
+                                        hasNoSettingsToKeep(reply)
+                                                ? asGiven
+                                                : settingsCommand(
+                                                        given.completedFrom(
+                                                                json(
+                                                                        accepted(
+                                                                                stateCommand(),
+                                                                                reply))))));
+    }
+
+    /** A node of an earlier release hides a group from a token that may only administer it. */
+    private static boolean hasNoSettingsToKeep(Reply state) {
+        return state instanceof Reply.Err err
+                && (isDeleted(err.code()) || err.code() == ErrorCode.FORBIDDEN);
+    }
+
+    private GroupCommand settingsCommand(TopicGroupOptions options) {
         String letters = options.getDeadLetters();
         var settings =
                 new GroupCommand.Set(
@@ -70,7 +103,7 @@ public final class TopicGroup {
                         options.getStart().offset(),
                         options.getDeliveriesMax(),
                         letters.isEmpty() ? topic + "." + name + ".dead" : letters);
-        return done(options.isOrderedByKey() ? new GroupCommand.SetByKey(settings) : settings);
+        return options.isOrderedByKey() ? new GroupCommand.SetByKey(settings) : settings;
     }
 
     /**

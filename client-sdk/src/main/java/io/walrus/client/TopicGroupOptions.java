@@ -1,12 +1,21 @@
 package io.walrus.client;
 
-/** Where a group begins, and what becomes of entries that its workers cannot finish. */
+import io.vertx.core.json.JsonObject;
+
+/**
+ * Where a group begins, and what becomes of entries that its workers cannot finish.
+ *
+ * <p>A setting whose setter was never called has its default in a new group, and keeps its value in
+ * an existing one.
+ */
 public final class TopicGroupOptions {
 
     private Place start = Place.FIRST;
     private int deliveriesMax = 10;
     private String deadLetters = "";
     private boolean isOrderedByKey;
+    private boolean hasDeliveriesMax;
+    private boolean hasDeadLetters;
 
     /** The defaults: from the topic's first entry on, and 10 deliveries. */
     public TopicGroupOptions() {}
@@ -17,9 +26,11 @@ public final class TopicGroupOptions {
         deliveriesMax = other.deliveriesMax;
         deadLetters = other.deadLetters;
         isOrderedByKey = other.isOrderedByKey;
+        hasDeliveriesMax = other.hasDeliveriesMax;
+        hasDeadLetters = other.hasDeadLetters;
     }
 
-    /** The first entry that the group gets; a group that exists goes on where it is. */
+    /** The first entry that a new group gets. An existing group keeps its position. */
     public Place getStart() {
         return start;
     }
@@ -41,6 +52,7 @@ public final class TopicGroupOptions {
     /** See {@link #getDeliveriesMax()}. */
     public TopicGroupOptions setDeliveriesMax(int deliveriesMax) {
         this.deliveriesMax = deliveriesMax;
+        hasDeliveriesMax = true;
         return this;
     }
 
@@ -55,6 +67,7 @@ public final class TopicGroupOptions {
     /** See {@link #getDeadLetters()}. */
     public TopicGroupOptions setDeadLetters(String deadLetters) {
         this.deadLetters = deadLetters;
+        hasDeadLetters = true;
         return this;
     }
 
@@ -73,5 +86,22 @@ public final class TopicGroupOptions {
     public TopicGroupOptions setOrderedByKey(boolean isOrderedByKey) {
         this.isOrderedByKey = isOrderedByKey;
         return this;
+    }
+
+    /** Whether the options replace every setting that an existing group can change. */
+    boolean isComplete() {
+        return hasDeliveriesMax && hasDeadLetters;
+    }
+
+    /** A copy that takes the settings which were not set from the reply to GROUP. */
+    TopicGroupOptions completedFrom(JsonObject state) {
+        var copy = new TopicGroupOptions(this);
+        if (!hasDeliveriesMax) {
+            copy.setDeliveriesMax(state.getInteger("max_deliveries"));
+        }
+        if (!hasDeadLetters) {
+            copy.setDeadLetters(state.getString("dead_letter_topic"));
+        }
+        return copy;
     }
 }

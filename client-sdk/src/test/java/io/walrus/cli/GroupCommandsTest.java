@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Receipt;
@@ -11,25 +12,86 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GroupCommandsTest extends CliAtServer {
 
+    private static final String START = "\"start_segment\":2,\"start_offset\":5,";
     private static final Receipt RECEIPT = new Receipt(1, 7, 2);
 
     @Test
     void createSendsSettingsAndTheDefaultTopicOfDeadLetters() {
-        useServer(request -> Reply.ok());
+        useGroup(new Reply.Err(ErrorCode.NO_GROUP, "no such group"));
 
         assertThat(run("group", "create", "t", "g", "--from", "2:5", "--deliveries", "3").err())
                 .isEqualTo("OK\n");
-        assertThat(server.received())
-                .containsExactly(new GroupCommand.Set("t", "g", 2, 5, 3, "t.g.dead"));
+        assertThat(server.received()).endsWith(new GroupCommand.Set("t", "g", 2, 5, 3, "t.g.dead"));
 
         assertThat(run("group", "create", "t", "g", "--by-key").exitCode()).isZero();
         assertThat(server.received())
                 .endsWith(
                         new GroupCommand.SetByKey(
                                 new GroupCommand.Set("t", "g", 1, 0, 10, "t.g.dead")));
+    }
+
+    @Test
+    void createKeepsTheSettingsThatAreNotGiven() {
+        useGroup(existingGroup(""));
+
+        assertThat(run("group", "create", "t", "g", "--deliveries", "10").err()).isEqualTo("OK\n");
+        assertThat(server.received()).endsWith(new GroupCommand.Set("t", "g", 1, 0, 10, "letters"));
+        run("group", "create", "t", "g", "--dead-letters", "other");
+        assertThat(server.received()).endsWith(new GroupCommand.Set("t", "g", 1, 0, 3, "other"));
+    }
+
+    @Test
+    void createChangesNothingIfTheSettingsCannotBeRead() {
+        useGroup(new Reply.Err(ErrorCode.INTERNAL, "broken"));
+
+        assertThat(run("group", "create", "t", "g").exitCode()).isOne();
+        assertThat(server.received()).hasOnlyElementsOfType(GroupCommand.State.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,beginning", "true,2:6", "true,9:0", "false,9:0"})
+    void createRefusesToMoveAGroup(boolean isStartKnown, String from) {
+        useGroup(existingGroup(isStartKnown ? START : ""));
+
+        CliRun run = run("group", "create", "t", "g", "--from", from, "--deliveries", "1");
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err())
+                .contains("is at 3:7", "nothing was changed", "walrus group delete t g --yes");
+        assertThat(server.received()).hasOnlyElementsOfType(GroupCommand.State.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,2:5", "true,-1h", "false,beginning"})
+    void repeatedCreateSucceedsAndSaysThatTheGroupStays(boolean isStartKnown, String from) {
+        useGroup(existingGroup(isStartKnown ? START : ""));
+
+        CliRun run = run("group", "create", "t", "g", "--from=" + from);
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err()).contains("was not applied", "stays at 3:7").doesNotContain("OK");
+    }
+
+    private static Reply existingGroup(String start) {
+        return new Reply.Json(
+                "{"
+                        + start
+                        + "\"segment\":3,\"offset\":7,\"max_deliveries\":3,\"dead_letter_topic\":\"letters\"}");
+    }
+
+    private void useGroup(Reply state) {
+        useServer(
+                request -> {
+                    if (request instanceof GroupCommand.State) {
+                        return state;
+                    }
+                    return request instanceof GroupCommand ? Reply.ok() : new Reply.Place(4, 0);
+                });
     }
 
     @Test

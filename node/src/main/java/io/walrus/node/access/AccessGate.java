@@ -66,13 +66,19 @@ public final class AccessGate {
         return switch (command.verb().access()) {
             case EVERYBODY, TOKEN -> true;
             case ANY_ON_TOPIC -> !grants.rightsOn(topicOf(command)).isEmpty();
-            case READ -> grants.may(Right.READ, topicOf(command));
+            case READ ->
+                    grants.may(Right.READ, topicOf(command)) || maySeeSettings(grants, command);
             case WRITE -> grants.may(Right.WRITE, topicOf(command));
             case ADMIN ->
                     grants.may(Right.ADMIN, topicOf(command)) && mayUseDeadLetters(grants, command);
             case ADMIN_ON_ALL -> grants.mayMoveNodes();
             case NODES -> false;
         };
+    }
+
+    /** An administrator needs a group's current settings in order to change only some of them. */
+    private static boolean maySeeSettings(Grants grants, Command command) {
+        return command instanceof GroupCommand.State && grants.may(Right.ADMIN, topicOf(command));
     }
 
     /** A group creates and writes the topic of its dead letters. */

@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -88,6 +89,17 @@ class GroupLoaderTest {
 
         assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_GROUP);
         assertThat(group.set(0)).isEqualTo(Reply.ok());
+    }
+
+    @Test
+    void requestedStartSurvivesFailovers() {
+        group.ask(new GroupCommand.Set("t", "g", 1, 5, 0, "dead"));
+        for (int i = 0; i < 2; i++) {
+            group.failOver(1);
+            group.set(0);
+        }
+
+        assertThat(group.report("start_offset")).isEqualTo(5);
     }
 
     private void finishOneEntry() {
