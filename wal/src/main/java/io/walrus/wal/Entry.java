@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
  *
  * @param offset its place in the topic, 0-based, dense
  * @param timestampMillis wall-clock time of its append, milliseconds since 1970; entries of one
- *     batch share it
+ *     batch share it. It decreases within a topic only if the clock went back by more than a minute
  * @param payload its bytes, read-only, from position 0 to its limit; a copy that stays valid after
  *     the topic is deleted or the log is closed
  */

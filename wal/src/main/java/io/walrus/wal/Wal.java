@@ -349,7 +349,8 @@ public final class Wal implements Closeable {
 
     /**
      * The first entry that was appended at or after a time, as the log's clock told it; empty if
-     * there is none yet. Entries that are damaged have no time: the search goes past them.
+     * there is none yet. Entries that are damaged have no time: the search goes past them. An entry
+     * that a wrong clock dated in the future counts as no younger than the entries after it.
      *
      * @throws WalException NO_TOPIC, CLOSED; IO if the disk cannot be read
      */

@@ -40,7 +40,9 @@ import java.util.function.Consumer;
  * @param reservedFor start of the names of topics that may use it too, whose files stay small;
  *     empty for none, the default
  * @param observer hears of everything; default nobody
- * @param clock source of the entries' timestamps and of retention by age; default the system's
+ * @param clock source of the entries' timestamps and of retention by age; default the system's. A
+ *     jump of the system clock cannot make entries expire until it has lasted ten minutes. Any
+ *     other clock is trusted at once
  */
 public record WalOptions(
         Path dir,

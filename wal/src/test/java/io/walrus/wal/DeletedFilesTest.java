@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.walrus.wal.Setups.Setup;
 import io.walrus.wal.WalException.Kind;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -185,28 +183,6 @@ final class DeletedFilesTest {
         }
         wal.delete(TOPIC);
         inFlight.forEach(CompletableFuture::join);
-    }
-
-    @ParameterizedTest
-    @EachBackend
-    void writeBuffersAreReusedByLaterTopics(Backend backend) {
-        try (Wal wal = Wal.open(options(backend).fileBytes(256 << 10))) {
-            churnOnce(wal);
-            long before = directBytes();
-            for (int round = 0; round < 20; round++) {
-                churnOnce(wal);
-                // Each round needs 32 KiB. The JDK may keep a buffer for a thread that was started
-                // late.
-                assertThat(directBytes() - before).isLessThan(384 << 10);
-            }
-        }
-    }
-
-    private static long directBytes() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getTotalCapacity)
-                .sum();
     }
 
     private WalOptions options(Backend backend) {

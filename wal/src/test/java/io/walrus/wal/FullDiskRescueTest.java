@@ -62,6 +62,7 @@ final class FullDiskRescueTest {
     void newTopicsCannotTakeTheRoomForDeletions() {
         try (Wal wal = open(options().reserve(64 << 10, "cursors."))) {
             append(wal);
+            long bytesBefore = wal.stats().bytesOnDisk();
             disk.leaveRoom(0);
             WalException refused =
                     LogOnDisk.refused(
@@ -72,9 +73,9 @@ final class FullDiskRescueTest {
                             });
 
             assertThat(refused.kind()).isEqualTo(Kind.FULL);
-            assertThat(wal.topics())
-                    .as("half of the reserve is lent to new topics")
-                    .hasSizeGreaterThan(100);
+            assertThat(wal.stats().bytesOnDisk())
+                    .as("half of the reserve was lent")
+                    .isEqualTo(bytesBefore - (32 << 10));
             assertThat(wal.append("cursors.events", new byte[1])).isZero();
             wal.topics().forEach(wal::delete);
         }

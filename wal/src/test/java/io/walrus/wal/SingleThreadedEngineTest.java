@@ -78,6 +78,25 @@ class SingleThreadedEngineTest {
     }
 
     @Test
+    void aWriteBufferIsNotReusedBeforeTheJournalHasItsFrames() {
+        Wal wal = open(FsyncPolicy.each());
+        wal.create("a");
+        List<CompletableFuture<Long>> appends = new ArrayList<>();
+        // The second entry starts a new file, which releases the buffer that holds the first.
+        appends.add(wal.appendAsync("a", Setups.buffer("first")).toCompletableFuture());
+        appends.add(wal.appendAsync("a", ByteBuffer.allocate(20_000)).toCompletableFuture());
+        appends.add(wal.appendAsync("b", Setups.buffer("other")).toCompletableFuture());
+        tasks.advance(Duration.ZERO);
+        assertThat(appends).allMatch(CompletableFuture::isDone);
+
+        try (Wal reopened =
+                SimulatedWal.open(
+                        options(FsyncPolicy.each()), disk.crash(1), new ManualTasks(), 2)) {
+            assertThat(Setups.textsFrom(reopened, "a", 0)).hasSize(2).startsWith("first");
+        }
+    }
+
+    @Test
     void blockingCallsLeaveOtherStagesToTheScheduler() {
         Wal wal = open(FsyncPolicy.each());
         wal.append("a", new byte[1]);

@@ -22,7 +22,7 @@ final class ModuleMap {
             wal.uring               : wal wal.disk wal.thread
             wal.health              : wal wal.disk wal.format
             wal.file                : wal wal.disk wal.format wal.health
-            wal.stream              : wal wal.disk wal.format wal.health wal.thread wal.file
+            wal.stream              : wal wal.time wal.disk wal.format wal.health wal.thread wal.file
             wal.catalog             : wal wal.disk wal.format wal.health
             wal.commit              : wal wal.disk wal.format wal.health wal.thread wal.file wal.stream
             wal.recovery            : wal wal.disk wal.format wal.health wal.file wal.stream wal.catalog

@@ -28,6 +28,7 @@ import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
+import io.walrus.wal.stream.LogClock;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
@@ -144,7 +145,7 @@ public final class Engine {
                         inFlight,
                         dirty,
                         runtime::nextSalt,
-                        options.clock(),
+                        new LogClock(options.clock(), runtime),
                         options::retentionOf,
                         options.observer());
         try {
@@ -215,7 +216,7 @@ public final class Engine {
     private void start() {
         flusher.start();
         if (RetentionSweep.isAsked(options)) {
-            flusher.everySecond(new RetentionSweep(this)::run);
+            flusher.everySecond(new RetentionSweep(this, services.clock())::run);
         }
         if (committer != null) {
             committer.start();

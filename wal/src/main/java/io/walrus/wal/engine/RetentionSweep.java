@@ -4,6 +4,7 @@ import io.walrus.wal.Retention;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.stream.FileChain;
+import io.walrus.wal.stream.LogClock;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,8 +14,10 @@ final class RetentionSweep {
 
     private final Engine engine;
     private final StreamLifecycle life;
+    private final AgeLimit ages;
 
-    RetentionSweep(Engine engine) {
+    RetentionSweep(Engine engine, LogClock clock) {
+        this.ages = new AgeLimit(clock);
         this.engine = engine;
         this.life = new StreamLifecycle(engine);
     }
@@ -28,57 +31,37 @@ final class RetentionSweep {
     void run() throws IOException {
         for (Stream stream : engine.streams().values()) {
             Retention limits = engine.options().retentionOf(stream.name());
-            endAgedFile(stream, limits);
-            long keepFrom = keepFrom(stream, limits);
+            long keepFrom = Math.max(keepByAge(stream, limits.age()), keepBySize(stream, limits));
             if (keepFrom > stream.startOffset() && !engine.health().isFailed()) {
                 engine.syncer().exclusively(() -> life.shorten(stream, keepFrom));
             }
         }
     }
 
-    private void endAgedFile(Stream stream, Retention limits) {
+    private long keepByAge(Stream stream, Duration age) {
+        if (age.equals(Retention.FOREVER.age())) {
+            return 0;
+        }
         StreamFile last = stream.chain().last();
-        Duration share = limits.age().dividedBy(FileChain.FILES_PER_LIMIT);
-        if (last != null
-                && last.header() != null
-                && isOlder(last.header().createdMillis(), share)) {
+        if (last != null && ages.spans(last, age.dividedBy(FileChain.FILES_PER_LIMIT))) {
             stream.chain().aged(last);
         }
+        return ages.keepFrom(stream, age);
     }
 
     /**
-     * First offset of the first file to keep. The active file is kept unless its last entry is too
-     * old.
+     * Returns the first offset of the fewest files that reach a limit of bytes or entries, or 0.
      */
-    private long keepFrom(Stream stream, Retention limits) {
+    private static long keepBySize(Stream stream, Retention limits) {
         StreamFile[] files = stream.chain().files();
         long end = stream.visibleEnd();
-        if (isOlder(stream.lastAppendMillis(), limits.age())) {
-            return end;
-        }
-        long bytesBehind = 0;
-        int keep = files.length - 1;
-        while (keep > 0) {
-            bytesBehind += files[keep].usedBytes();
-            if (mayGo(files, keep, end, bytesBehind, limits)) {
-                break;
+        long bytes = 0;
+        for (int at = files.length - 1; at > 0; at--) {
+            bytes += files[at].usedBytes();
+            if (bytes >= limits.bytes() || end - files[at].firstOffset() >= limits.entries()) {
+                return Math.min(files[at].firstOffset(), end);
             }
-            keep--;
         }
-        return keep <= 0 ? 0 : Math.min(files[keep].firstOffset(), end);
-    }
-
-    /** Whether everything before that file is beyond a limit. */
-    private boolean mayGo(
-            StreamFile[] files, int at, long end, long bytesBehind, Retention limits) {
-        return end - files[at].firstOffset() >= limits.entries()
-                || bytesBehind >= limits.bytes()
-                || files[at].header() != null
-                        && isOlder(files[at].header().createdMillis(), limits.age());
-    }
-
-    private boolean isOlder(long atMillis, Duration age) {
-        long millis = engine.options().clock().millis() - atMillis;
-        return Duration.ofMillis(millis).compareTo(age) > 0;
+        return 0;
     }
 }

@@ -25,7 +25,8 @@ import java.util.zip.CRC32C;
  * @param salt random per file; every frame repeats it, so no other file's frame passes as this
  *     one's
  * @param firstOffset offset of the first entry in it
- * @param createdMillis wall-clock time of its creation
+ * @param createdMillis wall-clock time of its creation, or the timestamp of the preceding entry if
+ *     the clock has gone back since
  * @param fileBytes size it was prepared with
  */
 public record FileHeader(

@@ -154,7 +154,7 @@ public final class FrameScan {
         int at = position - window.base;
         index.offer(nextOffset, position);
         durableSeen = Math.max(durableSeen, FrameFormat.durable(window.bytes, at));
-        timestampMillis = Math.max(timestampMillis, FrameFormat.timestampMillis(window.bytes, at));
+        timestampMillis = FrameFormat.timestampMillis(window.bytes, at);
         nextOffset += FrameFormat.count(window.bytes, at);
         position += FrameFormat.padded(FrameFormat.frameBytes(window.bytes, at));
     }

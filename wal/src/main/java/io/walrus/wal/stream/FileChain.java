@@ -162,15 +162,17 @@ public final class FileChain {
     /**
      * Begins the next file, with room for a frame.
      *
+     * @param createdMillis the date of the file
      * @throws WalException FULL if there is no space; the chain is as before
      */
-    StreamFile extend(long firstOffset, int paddedFrameBytes) throws IOException {
+    StreamFile extend(long firstOffset, int paddedFrameBytes, long createdMillis)
+            throws IOException {
         StreamFile last = last();
         if (last != null) {
             last.bytes().releaseBuffer();
         }
         StreamFile made = take(last == null ? 0 : last.sizeBytes(), paddedFrameBytes);
-        begin(made, firstOffset);
+        begin(made, firstOffset, createdMillis);
         StreamFile[] longer = Arrays.copyOf(files, files.length + 1);
         longer[files.length] = made;
         files = longer;
@@ -181,7 +183,7 @@ public final class FileChain {
     }
 
     /** Deletes a file whose header cannot be written; nothing of the append was written. */
-    private void begin(StreamFile made, long firstOffset) throws IOException {
+    private void begin(StreamFile made, long firstOffset, long createdMillis) throws IOException {
         try {
             made.begin(
                     new FileHeader(
@@ -189,7 +191,7 @@ public final class FileChain {
                             made.seq(),
                             engine.salts().getAsInt(),
                             firstOffset,
-                            engine.clock().millis(),
+                            createdMillis,
                             made.sizeBytes()));
         } catch (IOException failed) {
             WalException refusal = DiskErrors.of("begin a file", made.path(), failed);

@@ -24,6 +24,10 @@ public sealed interface FrameBody {
         return 0;
     }
 
+    default boolean hasTimestamp() {
+        return timestampMillis() > 0;
+    }
+
     /** Writes the body from an index on. */
     void put(ByteBuffer to, int at);
 

@@ -50,6 +50,10 @@ public final class Stream implements FileIo.Ends {
 
     private long nextOffset;
     private long lastTimestampMillis;
+
+    /** The first entry that the log's clock has dated since the log was opened. */
+    private volatile long firstDatedOffset = Long.MAX_VALUE;
+
     private ByteBuffer viewed;
     private ByteBuffer view;
     private long entriesAcked;
@@ -141,6 +145,7 @@ public final class Stream implements FileIo.Ends {
         }
         try {
             return takesAtOnce(FrameFormat.HEADER_BYTES + body.bytes())
+                            && !stepsBack(body, timeOf(body))
                     ? appendAsync(body, true)
                     : null;
         } finally {
@@ -194,13 +199,33 @@ public final class Stream implements FileIo.Ends {
     private StreamFile writeFrame(FrameBody body) {
         int frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
         try {
-            StreamFile file = fileFor(FrameFormat.padded(frameBytes));
-            put(file, body, frameBytes);
+            long millis = timeOf(body);
+            int paddedBytes = FrameFormat.padded(frameBytes);
+            if (stepsBack(body, millis)) {
+                extend(body, paddedBytes);
+                lastTimestampMillis = millis;
+            } else if (!chain.hasRoom(nextOffset, paddedBytes)) {
+                extend(body, paddedBytes);
+            }
+            StreamFile file = chain.last();
+            put(file, body, frameBytes, millis);
             engine.dirty().written(this, file);
             return file;
         } catch (IOException failed) {
             throw engine.health().fail(failed);
         }
+    }
+
+    private long timeOf(FrameBody body) {
+        return body.hasTimestamp() ? body.timestampMillis() : engine.clock().nowMillis();
+    }
+
+    /**
+     * Whether the last timestamp is too far ahead to wait for. Timestamps then follow the clock
+     * again, in a new file, so that they never decrease within a file.
+     */
+    private boolean stepsBack(FrameBody body, long millis) {
+        return !body.hasTimestamp() && LogClock.isFuture(lastTimestampMillis, millis);
     }
 
     private void requireWritable() {
@@ -229,30 +254,33 @@ public final class Stream implements FileIo.Ends {
         engine.health().requireOpen();
     }
 
-    private StreamFile fileFor(int paddedBytes) throws IOException {
-        if (!chain.hasRoom(nextOffset, paddedBytes)) {
-            try {
-                return chain.extend(nextOffset, paddedBytes);
-            } catch (WalException refused) {
-                if (refused.kind() == WalException.Kind.FULL) {
-                    engine.observer().full(name);
-                }
-                throw refused;
+    private void extend(FrameBody body, int paddedBytes) throws IOException {
+        long nowMillis = engine.clock().nowMillis();
+        // Retention takes the date of a file as the latest date of the entries before it.
+        long createdMillis =
+                body.hasTimestamp() ? nowMillis : Math.max(nowMillis, lastTimestampMillis);
+        try {
+            chain.extend(nextOffset, paddedBytes, createdMillis);
+        } catch (WalException refused) {
+            if (refused.kind() == WalException.Kind.FULL) {
+                engine.observer().full(name);
             }
+            throw refused;
         }
-        return chain.last();
     }
 
-    private void put(StreamFile file, FrameBody body, int frameBytes) throws IOException {
+    private void put(StreamFile file, FrameBody body, int frameBytes, long millis)
+            throws IOException {
         int position = file.usedBytes();
         int padded = FrameFormat.padded(frameBytes);
         file.bytes().ensureBuffer(position, frameBytes, this);
         ByteBuffer to = reserve(file, position, frameBytes);
         int at = file.bytes().index(position);
         body.put(to, at + FrameFormat.HEADER_BYTES);
-        long told = body.timestampMillis();
-        lastTimestampMillis =
-                Math.max(lastTimestampMillis, told > 0 ? told : engine.clock().millis());
+        lastTimestampMillis = Math.max(lastTimestampMillis, millis);
+        if (firstDatedOffset > nextOffset && !body.hasTimestamp()) {
+            firstDatedOffset = nextOffset;
+        }
         FrameFormat.seal(
                 to,
                 viewOf(to),
@@ -280,7 +308,7 @@ public final class Stream implements FileIo.Ends {
             if (!isReserved && !file.isFilledTo(position + frameBytes)) {
                 engine.reserve().requireWhole();
             }
-            return file.reserve(position, frameBytes, engine.clock());
+            return file.reserve(position, frameBytes, engine.clock().wall());
         } catch (IOException refused) {
             if (FullDisk.isToldBy(refused)) {
                 engine.observer().full(name);
@@ -327,7 +355,18 @@ public final class Stream implements FileIo.Ends {
         engine.observer().appended(name, count, payloadBytes);
     }
 
-    /** When the last entry was appended, by the log's clock. */
+    /**
+     * Returns the first entry that was dated since the log was opened, or {@code Long.MAX_VALUE}.
+     */
+    public long firstDatedOffset() {
+        return firstDatedOffset;
+    }
+
+    LogClock clock() {
+        return engine.clock();
+    }
+
+    /** Returns the timestamp of the last entry, or 0 if recovery did not read that entry. */
     public long lastAppendMillis() {
         lock.lock();
         try {

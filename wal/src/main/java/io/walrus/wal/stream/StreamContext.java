@@ -8,7 +8,6 @@ import io.walrus.wal.file.ReservedSpace;
 import io.walrus.wal.health.LogHealth;
 import io.walrus.wal.thread.EnginePool;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.function.Function;
 
 /**
@@ -27,7 +26,7 @@ import java.util.function.Function;
  * @param inFlight limits asynchronous appends
  * @param dirty who must be forced
  * @param salts random numbers, one per file
- * @param clock wall clock of the timestamps
+ * @param clock dates entries and files
  * @param retention returns the limits of a topic
  * @param observer gets notified of appends
  */
@@ -44,6 +43,6 @@ public record StreamContext(
         InFlightLimit inFlight,
         DirtyFiles dirty,
         java.util.function.IntSupplier salts,
-        Clock clock,
+        LogClock clock,
         Function<String, Retention> retention,
         WalObserver observer) {}

@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.OptionalLong;
 
-/** Finds entries by timestamp. Timestamps never decrease within a topic. */
+/**
+ * Finds entries by timestamp. Timestamps never decrease within a file. They decrease from one file
+ * to the next only after the clock has gone back.
+ */
 public final class TimestampSearch {
 
     private final Stream stream;
@@ -26,7 +29,7 @@ public final class TimestampSearch {
         long end = stream.visibleEnd();
         long start = stream.startOffset();
         try {
-            long found = new TimestampSearch(stream).search(start, end, millis(time));
+            long found = new TimestampSearch(stream).searchAcrossSteps(start, end, millis(time));
             return found < end ? OptionalLong.of(found) : OptionalLong.empty();
         } catch (IOException failed) {
             stream.requireOpen();
@@ -48,6 +51,40 @@ public final class TimestampSearch {
         } catch (ArithmeticException beyondAnyEntry) {
             return time.isBefore(Instant.EPOCH) ? Long.MIN_VALUE : Long.MAX_VALUE;
         }
+    }
+
+    /** Splits the search wherever the timestamps drop from at least that time to below it. */
+    private long searchAcrossSteps(long start, long end, long millis) throws IOException {
+        long from = start;
+        for (StreamFile file : files) {
+            long first = file.firstOffset();
+            if (from < first && first < end && mayStepBelow(file, end, millis)) {
+                // Entries that are dated in the future were really appended before this file.
+                boolean wasAhead = stream.clock().isFuture(file.header().createdMillis());
+                long found = wasAhead ? first : search(from, first, millis);
+                if (found < first) {
+                    return found;
+                }
+                from = first;
+            }
+        }
+        return search(from, end, millis);
+    }
+
+    private boolean mayStepBelow(StreamFile file, long end, long millis) throws IOException {
+        return file.header() != null
+                && file.header().createdMillis() >= millis
+                && firstReadable(file.firstOffset(), end) < end
+                && timestampMillis < millis;
+    }
+
+    /** Reads the timestamp of the last entry. Returns nothing if that entry is damaged. */
+    public static OptionalLong lastTimestampMillis(Stream stream) throws IOException {
+        long end = stream.visibleEnd();
+        var search = new TimestampSearch(stream);
+        return search.files.length > 0 && search.firstReadable(end - 1, end) < end
+                ? OptionalLong.of(search.timestampMillis)
+                : OptionalLong.empty();
     }
 
     private long search(long from, long to, long millis) throws IOException {

@@ -1,5 +1,6 @@
 package io.walrus.wal.thread;
 
+import java.time.Clock;
 import java.util.function.Supplier;
 
 /**
@@ -11,6 +12,11 @@ public interface EngineRuntime {
 
     /** Returns the time of a monotonic clock, like {@link System#nanoTime}. */
     long nanoTime();
+
+    /** Returns whether a clock shows real time, so that {@link #nanoTime} can expose its jumps. */
+    default boolean isSystemClock(Clock clock) {
+        return false;
+    }
 
     /** Returns a random number for the checksums of a new file. */
     int nextSalt();

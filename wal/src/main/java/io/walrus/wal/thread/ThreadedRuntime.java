@@ -1,6 +1,7 @@
 package io.walrus.wal.thread;
 
 import java.security.SecureRandom;
+import java.time.Clock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -21,6 +22,11 @@ public final class ThreadedRuntime implements EngineRuntime {
     @Override
     public long nanoTime() {
         return nanoClock.getAsLong();
+    }
+
+    @Override
+    public boolean isSystemClock(Clock clock) {
+        return Clock.systemUTC().getClass().isInstance(clock);
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
+import io.walrus.wal.stream.LogClock;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
@@ -28,6 +29,8 @@ import io.walrus.wal.thread.ThreadedRuntime;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import org.jetbrains.kotlinx.lincheck.Actor;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionScenario;
@@ -78,7 +81,9 @@ public final class PublishedEndProof {
                                 inFlight,
                                 new DirtyFiles(openFiles),
                                 () -> 7,
-                                Clock.systemUTC(),
+                                new LogClock(
+                                        Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
+                                        new ThreadedRuntime()),
                                 topic -> Retention.FOREVER,
                                 WalObserver.NONE),
                         1,

@@ -231,6 +231,18 @@ final class BufferedFileIoTest {
     }
 
     @Test
+    void aClosedFilePassesItsBufferOnOnceTheJournalIsDoneWithIt() throws IOException {
+        bytes.ensureBuffer(0, FRAME_BYTES, stand);
+        ByteBuffer buffer = bytes.reserve(0, FRAME_BYTES);
+        append('a');
+        bytes.close();
+
+        assertThat(room.acquire(TAIL_BYTES)).isNotSameAs(buffer);
+        stand.journaled = stand.written;
+        assertThat(room.acquire(TAIL_BYTES)).isSameAs(buffer);
+    }
+
+    @Test
     void aSyncAndATrimReachWhatWasWrittenPastTheMapping() throws IOException {
         append('a');
         append('b');
