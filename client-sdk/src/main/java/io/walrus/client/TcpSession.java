@@ -36,6 +36,7 @@ final class TcpSession implements FrameHandler {
     private final NetSocket socket;
     private final String address;
     private final int inFlightMax;
+    private final int frameBytesMax;
     private final ReplyDelivery delivery;
     private final Owner owner;
     private final FrameParser frames = FrameParser.ofReplies();
@@ -46,12 +47,13 @@ final class TcpSession implements FrameHandler {
     TcpSession(
             NetSocket socket,
             String address,
-            int inFlightMax,
+            WalrusClientOptions options,
             ReplyDelivery delivery,
             Owner owner) {
         this.socket = socket;
         this.address = address;
-        this.inFlightMax = inFlightMax;
+        this.inFlightMax = options.getInFlightMax();
+        this.frameBytesMax = options.getFrameBytesMax();
         this.delivery = delivery;
         this.owner = owner;
     }
@@ -77,7 +79,7 @@ final class TcpSession implements FrameHandler {
             Buffer out = Buffer.buffer(bytesOfOneWrite(waiting));
             while (isOpenFor(waiting) && out.length() < WRITE_BYTES_MAX) {
                 PendingRequest request = waiting.poll();
-                CommandWriter.append(out, request.command);
+                CommandWriter.append(out, request.command, frameBytesMax);
                 inFlight.add(request);
             }
             // A write that fails closes the socket, which reports it.

@@ -106,7 +106,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     private Future<Reply> send(Command command, long patienceMillis) {
         long bytes = CommandWriter.bodyBytesMax(command);
-        if (bytes > Math.max(options.getFrameBytesMax(), CommandWriter.SMALL_BODY_BYTES_MAX)) {
+        int limit = options.getFrameBytesMax() + CommandWriter.marginBytes(command);
+        if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
             return refuse(
                     Kind.INVALID,
                     "a request has at most "
@@ -364,9 +365,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             socket.close();
             return;
         }
-        TcpSession fresh =
-                new TcpSession(
-                        socket, address.toString(), options.getInFlightMax(), delivery, this);
+        TcpSession fresh = new TcpSession(socket, address.toString(), options, delivery, this);
         fresh.start();
         connecting = false;
         heardNanos = nanoClock.getAsLong();

@@ -35,6 +35,33 @@ public final class CommandWriter {
     }
 
     /**
+     * Like {@link #append(Buffer, Command)}, but asks for the {@linkplain FrameParser#MARGIN_BYTES
+     * margin} if the body exceeds the server's limit and the command may use it.
+     */
+    public static void append(Buffer out, Command command, int frameBytesMax) {
+        int at = out.length();
+        append(out, command);
+        int length = out.getIntLE(at);
+        if (length > frameBytesMax && marginBytes(command) > 0) {
+            out.setUnsignedIntLE(at, length | FrameParser.MARGIN_FLAG);
+        }
+    }
+
+    /**
+     * How far the command may exceed the frame limit, in bytes. Only the commands with which stored
+     * entries are imported, forwarded and replicated have a margin.
+     */
+    public static int marginBytes(Command command) {
+        Verb verb = command.verb();
+        boolean copiesEntries =
+                verb == Verb.APPENDP
+                        || verb == Verb.APPENDTO
+                        || verb == Verb.BATCHTO
+                        || verb.access() == Verb.Access.NODES;
+        return copiesEntries ? FrameParser.MARGIN_BYTES : 0;
+    }
+
+    /**
      * How long the command's body is, at most, in bytes: what a client holds against the limit
      * before it sends.
      */

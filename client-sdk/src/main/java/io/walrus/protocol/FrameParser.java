@@ -23,6 +23,16 @@ public final class FrameParser {
      */
     public static final int REPLY_HEAD_BYTES_MAX = 64 << 10;
 
+    /**
+     * How far a request may exceed the server's limit if the highest bit of its length is set, in
+     * bytes. Copying a stored entry needs this margin: the request has a longer header than the one
+     * that first stored the entry, and a dead letter is longer than its entry.
+     */
+    public static final int MARGIN_BYTES = 32 << 10;
+
+    /** The bit in the length of a request that asks for the {@linkplain #MARGIN_BYTES margin}. */
+    static final long MARGIN_FLAG = 1L << 31;
+
     static final int LENGTH_BYTES = 4;
 
     // What an announced length alone may reserve: many connections may announce and then stay
@@ -33,11 +43,13 @@ public final class FrameParser {
     // grows.
     private static final int TIMES_OF_WHAT_CAME = 4;
 
+    private final boolean hasMargin;
     private int frameBytesMax;
     private Buffer pending;
     private boolean refused;
 
-    private FrameParser(int frameBytesMax) {
+    private FrameParser(int frameBytesMax, boolean hasMargin) {
+        this.hasMargin = hasMargin;
         this.frameBytesMax = frameBytesMax;
     }
 
@@ -53,7 +65,7 @@ public final class FrameParser {
                             + " bytes; came: "
                             + frameBytesMax);
         }
-        return new FrameParser(frameBytesMax);
+        return new FrameParser(frameBytesMax, true);
     }
 
     /**
@@ -61,7 +73,7 @@ public final class FrameParser {
      * head.
      */
     public static FrameParser ofReplies() {
-        return new FrameParser(FRAME_BYTES_MAX_CEILING + REPLY_HEAD_BYTES_MAX);
+        return new FrameParser(FRAME_BYTES_MAX_CEILING + REPLY_HEAD_BYTES_MAX, false);
     }
 
     /**
@@ -74,15 +86,15 @@ public final class FrameParser {
         int at = pending == null ? 0 : completePending(read, handler);
         int end = read.length();
         while (!refused && end - at >= LENGTH_BYTES) {
-            long length = read.getUnsignedIntLE(at);
-            if (!isAdmitted(length, handler)) {
+            if (!isAdmitted(read.getUnsignedIntLE(at), handler)) {
                 return;
             }
+            int length = bodyBytes(read, at);
             int bodyStart = at + LENGTH_BYTES;
             if (end - bodyStart < length) {
                 break;
             }
-            at = bodyStart + (int) length;
+            at = bodyStart + length;
             handler.onFrame(read, bodyStart, at);
         }
         if (!refused && at < end) {
@@ -105,7 +117,9 @@ public final class FrameParser {
      * frames.
      */
     int pendingFrameBytes() {
-        return pendingBytes() < LENGTH_BYTES ? pendingBytes() : LENGTH_BYTES + pending.getIntLE(0);
+        return pendingBytes() < LENGTH_BYTES
+                ? pendingBytes()
+                : LENGTH_BYTES + bodyBytes(pending, 0);
     }
 
     /** Frees the space that was allocated ahead for the rest of the incomplete frame. */
@@ -131,7 +145,7 @@ public final class FrameParser {
                 return at;
             }
         }
-        int whole = LENGTH_BYTES + (int) pending.getUnsignedIntLE(0);
+        int whole = LENGTH_BYTES + bodyBytes(pending, 0);
         int taken = Math.min(whole - pending.length(), read.length() - at);
         pending.appendBuffer(read, at, taken);
         if (pending.length() == whole) {
@@ -142,19 +156,32 @@ public final class FrameParser {
         return at + taken;
     }
 
-    private boolean isAdmitted(long length, FrameHandler handler) {
-        if (1 <= length && length <= frameBytesMax) {
+    private boolean isAdmitted(long announced, FrameHandler handler) {
+        long unflagged = announced & ~MARGIN_FLAG;
+        // Any other number with that bit is noise, and is reported as it was sent.
+        boolean usesMargin =
+                hasMargin
+                        && unflagged != announced
+                        && 1 <= unflagged
+                        && unflagged <= FRAME_BYTES_MAX_CEILING + MARGIN_BYTES;
+        long length = usesMargin ? unflagged : announced;
+        int limit = usesMargin ? frameBytesMax + MARGIN_BYTES : frameBytesMax;
+        if (1 <= length && length <= limit) {
             return true;
         }
         discard();
-        handler.onRefused(FrameRefused.of(length, frameBytesMax));
+        handler.onRefused(FrameRefused.of(length, limit));
         return false;
+    }
+
+    /** The length of a frame that was admitted. */
+    private static int bodyBytes(Buffer bytes, int at) {
+        return (int) (bytes.getUnsignedIntLE(at) & ~MARGIN_FLAG);
     }
 
     private void keep(Buffer read, int at, int end) {
         int held = end - at;
-        long announced =
-                held < LENGTH_BYTES ? LENGTH_BYTES : LENGTH_BYTES + read.getUnsignedIntLE(at);
+        long announced = held < LENGTH_BYTES ? LENGTH_BYTES : LENGTH_BYTES + bodyBytes(read, at);
         long vouchedFor = Math.max(FIRST_BYTES_MAX, (long) TIMES_OF_WHAT_CAME * held);
         pending = Buffer.buffer(Math.max(held, (int) Math.min(announced, vouchedFor)));
         pending.appendBuffer(read, at, held);

@@ -125,6 +125,48 @@ class FrameParserTest {
     }
 
     @Test
+    void flaggedFrameMayUseTheMarginHoweverItIsSplit() {
+        Buffer body = Buffer.buffer(new byte[100 + FrameParser.MARGIN_BYTES]);
+        Buffer stream = flagged(body.length()).appendBuffer(body).appendBuffer(framed("next"));
+
+        for (int split : new int[] {0, 2, 4, 50}) {
+            found.bodies.clear();
+            parser.parse(stream.getBuffer(0, split), found);
+            parser.parse(stream.getBuffer(split, stream.length()), found);
+
+            assertThat(found.bodies).containsExactly(body, latin("next"));
+        }
+        assertThat(found.refusals).isEmpty();
+    }
+
+    @Test
+    void flaggedFrameBeyondTheMarginIsRefused() {
+        parser.parse(flagged(101 + FrameParser.MARGIN_BYTES), found);
+
+        assertThat(found.refusals)
+                .extracting(FrameRefused::lengthBytes)
+                .containsExactly(101L + FrameParser.MARGIN_BYTES);
+    }
+
+    @Test
+    void sizeOfAnIncompleteFrameExcludesTheFlag() {
+        parser.parse(flagged(200), found);
+
+        assertThat(parser.pendingFrameBytes()).isEqualTo(204);
+    }
+
+    @Test
+    void repliesHaveNoMargin() {
+        FrameParser.ofReplies().parse(flagged(1), found);
+
+        assertThat(found.refusals).hasSize(1);
+    }
+
+    private static Buffer flagged(int length) {
+        return Buffer.buffer().appendIntLE(length | Integer.MIN_VALUE);
+    }
+
+    @Test
     void lengthZeroIsRefused() {
         parser.parse(Buffer.buffer().appendIntLE(0), found);
 

@@ -84,7 +84,8 @@ class ProtocolFuzzTest {
         }
         for (Buffer read : reads) {
             inSteps.parse(read, cut);
-            assertThat(inSteps.pendingBytes()).isLessThanOrEqualTo(FRAME_BYTES_MAX + 4);
+            assertThat(inSteps.pendingBytes())
+                    .isLessThanOrEqualTo(FRAME_BYTES_MAX + FrameParser.MARGIN_BYTES + 4);
         }
 
         assertThat(cut.bodies).isEqualTo(whole.bodies);

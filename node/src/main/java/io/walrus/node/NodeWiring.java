@@ -33,6 +33,7 @@ import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
 import io.walrus.text.HostPort;
 import io.walrus.text.TextFile;
@@ -445,6 +446,7 @@ final class NodeWiring {
         return new NodeReports.Server(
                 WalrusVersion.current(),
                 options.frameBytesMax(),
+                FrameParser.MARGIN_BYTES,
                 Arrays.stream(Verb.values()).map(Verb::name).toList());
     }
 

@@ -35,9 +35,11 @@ public final class NodeReports {
      *
      * @param version of this software
      * @param frameBytesMax longest body of a request
+     * @param frameMarginBytes how much longer a request may be if it asks for the margin
      * @param verbs those that are served
      */
-    public record Server(String version, int frameBytesMax, List<String> verbs) {}
+    public record Server(
+            String version, int frameBytesMax, int frameMarginBytes, List<String> verbs) {}
 
     private final Server server;
     private final Supplier<ClusterMetadata> view;
@@ -178,6 +180,7 @@ public final class NodeReports {
         hello.put("version", server.version());
         hello.put("node", raft.get().nodeId());
         hello.put("frame_bytes_max", server.frameBytesMax());
+        hello.put("frame_margin_bytes", server.frameMarginBytes());
         hello.put("auth", wantsToken);
         ArrayNode verbs = hello.putArray("verbs");
         server.verbs().forEach(verbs::add);

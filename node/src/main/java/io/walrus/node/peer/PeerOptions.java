@@ -22,7 +22,7 @@ public record PeerOptions(
         Supplier<ClientSSLOptions> tls) {
 
     /** How much longer a request between nodes may be than the client's: it has a longer header. */
-    private static final int HEAD_BYTES_MAX = 256;
+    private static final int HEAD_BYTES_MAX = 1 << 10;
 
     /** A replica gets what its leader wrote at once: twice the largest write of a segment. */
     private static final int REPLICA_BYTES_MAX = 16 << 20;

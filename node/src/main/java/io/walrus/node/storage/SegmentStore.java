@@ -41,7 +41,8 @@ import java.util.function.Supplier;
  */
 public final class SegmentStore {
 
-    private static final int ENTRY_BYTES_MAX = WalOptions.ENTRY_BYTES_MAX_DEFAULT;
+    /** The largest request, and room for the header that the entry's dead letter gets. */
+    private static final int ENTRY_BYTES_MAX = WalOptions.ENTRY_BYTES_MAX_DEFAULT + (32 << 10);
 
     /** Kept on the disk so that consumers can drain it when it is full. */
     private static final long CURSOR_RESERVE_BYTES = 4 << 20;

@@ -31,7 +31,7 @@ class ReplicaReportsTest {
     private final HttpReports http = new HttpReports(status, metrics, events, () -> 0);
     private final NodeReports reports =
             new NodeReports(
-                    new NodeReports.Server("0", 1, List.of()),
+                    new NodeReports.Server("0", 1, 0, List.of()),
                     status::view,
                     status::raft,
                     new NodeReports.OpenCounts() {
