@@ -52,6 +52,7 @@
     <jline.version>3.30.6</jline.version>
     <progressbar.version>0.10.2</progressbar.version>
     <asciitable.version>1.12.1</asciitable.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
 
     <junit.version>5.14.4</junit.version>
@@ -285,6 +286,11 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
       </dependency>
 
       <dependency>

@@ -116,6 +116,18 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+      <optional>true</optional>
+      <exclusions>
+        <!-- Reading gzip does not need it. -->
+        <exclusion>
+          <groupId>commons-codec</groupId>
+          <artifactId>commons-codec</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
@@ -270,6 +282,16 @@
                     <exclude>META-INF/*LICENSE*</exclude>
                     <exclude>META-INF/*NOTICE*</exclude>
                   </excludes>
+                </filter>
+                <!-- Only gzip is needed, which is a small part of this library. -->
+                <filter>
+                  <artifact>org.apache.commons:commons-compress</artifact>
+                  <includes>
+                    <include>org/apache/commons/compress/*</include>
+                    <include>org/apache/commons/compress/compressors/*</include>
+                    <include>org/apache/commons/compress/compressors/gzip/**</include>
+                    <include>org/apache/commons/compress/utils/**</include>
+                  </includes>
                 </filter>
               </filters>
               <transformers>

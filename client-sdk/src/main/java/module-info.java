@@ -14,6 +14,8 @@ module io.walrus.client {
     requires static org.jline;
     requires static ascii.table;
     requires static me.tongfei.progressbar;
+    requires static org.apache.commons.compress;
+    requires static org.apache.commons.io;
     requires static org.jspecify;
 
     exports io.walrus.cli;

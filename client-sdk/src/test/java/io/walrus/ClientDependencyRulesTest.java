@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.zip.GZIPInputStream;
 
 /** Which package of this module may use which, and which libraries. */
 @AnalyzeClasses(packages = "io.walrus", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -61,7 +62,13 @@ class ClientDependencyRulesTest {
                             "org.jline..",
                             "me.tongfei..",
                             "com.github.freva..",
-                            "org.HdrHistogram..");
+                            "org.HdrHistogram..",
+                            "org.apache.commons..");
+
+    /** It ends silently at a member that is damaged or has not arrived yet. */
+    @ArchTest
+    static final ArchRule gzipIsNotReadWithTheJdk =
+            noClasses().should().dependOnClassesThat().belongToAnyOf(GZIPInputStream.class);
 
     @ArchTest
     static final ArchRule onlyOneClassUsesTheLineEditor =

@@ -15,8 +15,9 @@ final class LineSource {
     /** More than any entry that the wire carries by default. */
     static final int LINE_BYTES_MAX = FrameParser.FRAME_BYTES_MAX;
 
-    /** The longest entry, in base64 or with many escapes. */
-    private static final int ENTRY_BYTES_MAX = 2 * FrameParser.FRAME_BYTES_MAX_CEILING;
+    /** The longest line that an export writes: an entry with its escapes, and its key. */
+    private static final int ENTRY_BYTES_MAX =
+            EntryLine.TEXT_BYTES_MAX + FrameParser.FRAME_BYTES_MAX_CEILING;
 
     private static final int READ_BYTES = 64 << 10;
 

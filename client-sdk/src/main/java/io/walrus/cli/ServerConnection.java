@@ -8,7 +8,6 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
@@ -24,9 +23,15 @@ final class ServerConnection implements AutoCloseable {
     private final Vertx vertx;
     private final WalrusClientOptions options;
     private final WalrusClient client;
+    private final FrameLimit frameLimit;
     private volatile boolean serverHasPrefix = true;
 
     ServerConnection(WalrusClientOptions options) {
+        this(options, new FrameLimit(options.getFrameBytesMax(), 0));
+    }
+
+    private ServerConnection(WalrusClientOptions options, FrameLimit frameLimit) {
+        this.frameLimit = frameLimit;
         vertx = plainVertx(1);
         this.options = options;
         client = WalrusClient.create(vertx, options);
@@ -47,6 +52,16 @@ final class ServerConnection implements AutoCloseable {
 
     WalrusClient client() {
         return client;
+    }
+
+    /** Another connection to the same servers, with their own limit; the caller closes it. */
+    ServerConnection withLimit(FrameLimit limit) {
+        return new ServerConnection(
+                new WalrusClientOptions(options).setFrameBytesMax(limit.bytesMax()), limit);
+    }
+
+    FrameLimit frameLimit() {
+        return frameLimit;
     }
 
     /** A client of one other server, which is there or is not; the caller closes it. */
@@ -91,7 +106,7 @@ final class ServerConnection implements AutoCloseable {
             return client.send(command);
         }
         var pinned = new PinnedCommand(topicId, 0, command);
-        if (CommandWriter.bodyBytesMax(pinned) > options.getFrameBytesMax()) {
+        if (!frameLimit.admits(pinned)) {
             return client.send(command);
         }
         return client.send(pinned)

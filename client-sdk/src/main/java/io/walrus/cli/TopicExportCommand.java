@@ -84,7 +84,7 @@ final class TopicExportCommand implements Runnable {
                     ? CliFailure.ofOutput(failure)
                     : new CliFailure(
                             ExitCode.REFUSED,
-                            "cannot write %s: %s; the same command goes on there"
+                            "cannot write %s: %s; run the same command again to resume"
                                     .formatted(file, failure.getMessage()));
         }
     }
@@ -99,21 +99,25 @@ final class TopicExportCommand implements Runnable {
     private void writeFile(ServerConnection connection, String name, PlaceParser from)
             throws IOException {
         boolean isZipped = isGzip || file.endsWith(".gz");
-        try (ExportFile target = ExportFile.open(Path.of(file), isZipped)) {
-            Place start;
-            if (target.last().isPresent()) {
-                EntryLine last = target.last().get();
-                if (from != null) {
-                    throw new CliFailure(
-                            ExitCode.USAGE,
-                            file
-                                    + " has entries already, and goes on behind them; leave --from out, or name another file");
-                }
-                checkIsOf(name, last);
-                start = new Place(last.place().segment(), last.place().offset() + 1);
-                group.root().note("going on behind entry " + last.place() + " of " + file);
-            } else {
-                start = start(connection, name, from);
+        ExportEnd end = ExportEnd.find(Path.of(file), isZipped);
+        EntryLine last = end.last();
+        Place start;
+        if (last == null) {
+            start = start(connection, name, from);
+        } else {
+            if (from != null) {
+                throw new CliFailure(
+                        ExitCode.USAGE,
+                        file
+                                + " has entries already, and the export resumes after them; omit --from, or name another file");
+            }
+            checkIsOf(name, last);
+            start = new Place(last.place().segment(), last.place().offset() + 1);
+            group.root().note("going on behind entry " + last.place() + " of " + file);
+        }
+        try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
+            if (end.isTorn()) {
+                group.root().note("removed the incomplete end of " + file);
             }
             write(name, start, target.out());
         }

@@ -18,6 +18,7 @@ final class TopicImport {
     private static final int BATCH_BYTES = 256 << 10;
 
     private final NumberedAppends appends;
+    private final FrameLimit limit;
     private final String source;
     private final Path file;
     private final CRC32C checksum = new CRC32C();
@@ -36,9 +37,10 @@ final class TopicImport {
      * @param source the file's name for messages
      * @param file keeps the progress; null: nothing does
      */
-    TopicImport(NumberedAppends appends, String topic, String source, Path file)
+    TopicImport(NumberedAppends appends, FrameLimit limit, String topic, String source, Path file)
             throws IOException {
         this.appends = appends;
+        this.limit = limit;
         this.source = source;
         this.file = file;
         if (file == null || !Files.exists(file)) {
@@ -63,7 +65,7 @@ final class TopicImport {
                 line = lines.next();
             } catch (IOException broken) {
                 store(lines.lineNumber());
-                throw failed(lines.lineNumber() + 1, "cannot be read: " + broken.getMessage());
+                throw failed(lines.lineNumber() + 1, broken.getMessage());
             }
             if (line == null) {
                 break;
@@ -104,38 +106,34 @@ final class TopicImport {
 
     private void add(byte[] line, LineSource lines) throws IOException {
         long before = lines.lineNumber() - 1;
-        if (!isBlank(line)) {
+        if (!EntryLine.isBlank(line)) {
             Buffer payload;
             try {
-                payload = EntryLine.read(line).payload();
+                payload = EntryLineParser.parse(line).payload();
+                limit.check(progress.topic(), payload);
             } catch (IllegalArgumentException wrong) {
                 store(before);
-                String cut = lines.isEnded() ? "" : " (the file ends there: was it cut?)";
-                throw failed(before + 1, "is no entry: " + wrong.getMessage() + cut);
+                String cut =
+                        lines.isEnded()
+                                ? ""
+                                : " (the input ends in this line, and may be truncated)";
+                throw failed(before + 1, wrong.getMessage() + cut);
             }
             if (isFullBefore(payload)) {
                 store(before);
             }
             batch.add(payload);
-            batchBytes += payload.length();
+            batchBytes += Integer.BYTES + payload.length();
         }
         count(line);
     }
 
     private boolean isFullBefore(Buffer payload) {
+        int bytesMax = Math.min(BATCH_BYTES, limit.batchBytesMax());
         return sentBefore > 0
                 ? batch.size() == sentBefore
                 : batch.size() == BATCH_ENTRIES
-                        || !batch.isEmpty() && batchBytes + payload.length() > BATCH_BYTES;
-    }
-
-    private static boolean isBlank(byte[] line) {
-        for (byte octet : line) {
-            if (octet != ' ' && octet != '\r' && octet != '\t') {
-                return false;
-            }
-        }
-        return true;
+                        || !batch.isEmpty() && batchBytes + payload.length() > bytesMax;
     }
 
     private void store(long lines) throws IOException {
@@ -176,7 +174,7 @@ final class TopicImport {
 
     private CliFailure failed(long line, String what) {
         return new CliFailure(
-                ExitCode.REFUSED, "%s, line %d %s; %s".formatted(source, line, what, account()));
+                ExitCode.REFUSED, "%s, line %d: %s; %s".formatted(source, line, what, account()));
     }
 
     /** How many entries are stored, and how to go on. */
@@ -187,6 +185,6 @@ final class TopicImport {
         }
         return file == null
                 ? stored + ", those of the first %,d lines".formatted(progress.lines())
-                : stored + "; the same command goes on behind them";
+                : stored + "; the same command resumes after them";
     }
 }

@@ -1,14 +1,12 @@
 package io.walrus.cli;
 
 import io.walrus.protocol.Command;
-import java.io.BufferedInputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.zip.GZIPInputStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,8 +29,6 @@ import picocli.CommandLine.Spec;
 final class TopicImportCommand implements Runnable {
 
     private static final String STANDARD_INPUT = "-";
-    private static final int GZIP_FIRST = 0x1f;
-    private static final int GZIP_SECOND = 0x8b;
 
     @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
@@ -55,26 +51,34 @@ final class TopicImportCommand implements Runnable {
                             + " standard input and pipes.")
     private Path progress;
 
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            converter = InputOptions.CharsetConverter.class,
+            description =
+                    "The file's encoding, such as windows-1252. UTF-8, UTF-16 and UTF-32 are detected.")
+    private Charset encoding;
+
     @Override
     public void run() {
         String name = WalrusCommand.topic(spec.commandLine(), topic);
         boolean isStandardInput = file.equals(STANDARD_INPUT);
+        String source = isStandardInput ? "standard input" : file;
         boolean isKept = !isStandardInput && Files.isRegularFile(Path.of(file));
         Path kept =
                 progress == null && isKept ? Path.of(file + "." + name + ".progress") : progress;
         try (InputStream in =
-                unzipped(
                         isStandardInput
-                                ? unclosed(group.root().streams().in())
-                                : Files.newInputStream(Path.of(file)))) {
-            ServerConnection connection = group.root().connect(spec.commandLine(), server);
-            // A missing topic or server is told at once.
-            connection.call(new Command.State(name));
+                                ? ImportInput.ofStandardInput(group.root().streams().in(), encoding)
+                                : ImportInput.ofFile(Path.of(file), encoding);
+                ServerConnection connection = connect(name)) {
+
             TopicImport run =
                     new TopicImport(
                             new NumberedAppends(new RetryingCalls(connection), name),
+                            connection.frameLimit(),
                             name,
-                            isStandardInput ? "standard input" : file,
+                            source,
                             kept);
             var atSignal = new ShutdownHook(() -> group.root().note(run.account()), 0);
             try {
@@ -87,25 +91,15 @@ final class TopicImportCommand implements Runnable {
             throw new CliFailure(ExitCode.USAGE, "no such file: " + missing.getFile());
         } catch (IOException failure) {
             throw new CliFailure(
-                    ExitCode.REFUSED, "cannot read " + file + ": " + failure.getMessage());
+                    ExitCode.REFUSED, "cannot read " + source + ": " + failure.getMessage());
         }
     }
 
-    /** The prompt reads on from it. */
-    private static InputStream unclosed(InputStream in) {
-        return new FilterInputStream(in) {
-            @Override
-            public void close() {
-                // left to the process
-            }
-        };
-    }
-
-    private static InputStream unzipped(InputStream in) throws IOException {
-        InputStream buffered = new BufferedInputStream(in, 64 << 10);
-        buffered.mark(2);
-        boolean isZipped = buffered.read() == GZIP_FIRST && buffered.read() == GZIP_SECOND;
-        buffered.reset();
-        return isZipped ? new GZIPInputStream(buffered, 64 << 10) : buffered;
+    /** Opens a connection that can send the largest entries that the server accepts. */
+    private ServerConnection connect(String name) {
+        ServerConnection shared = group.root().connect(spec.commandLine(), server);
+        // A missing topic or server is reported at once.
+        shared.call(new Command.State(name));
+        return shared.withLimit(FrameLimit.of(shared.ask(new Command.Hello())));
     }
 }

@@ -1,10 +1,17 @@
 package io.walrus.cli;
 
+import static io.walrus.cli.GzipSamples.TORN_HEADER;
+import static io.walrus.cli.GzipSamples.join;
+import static io.walrus.cli.GzipSamples.member;
+import static io.walrus.cli.GzipSamples.withWrongChecksum;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
+import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -12,12 +19,17 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicExportTest extends CliAtServer {
 
@@ -193,5 +205,108 @@ class TopicExportTest extends CliAtServer {
         assertThat(run("topic", "import", "u", file.toString()).err())
                 .contains("line 3", "differs from the key");
         assertThat(log.entries("u")).containsExactly(keyed, keyed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"t.jsonl", "t.jsonl.gz"})
+    void fileThatIsCutAnywhereIsRepairedToItsLastCompleteEntry(String name) throws IOException {
+        String all = TWO_LINES + THIRD_LINE;
+        boolean isZipped = name.endsWith(".gz");
+        byte[] whole = isZipped ? join(member(TWO_LINES), member(THIRD_LINE)) : all.getBytes(UTF_8);
+        Path file = dir.resolve(name);
+        for (int length = 0; length <= whole.length; length++) {
+            Files.write(file, join(Arrays.copyOf(whole, length), new byte[length % 2 * 512]));
+
+            ExportEnd end = ExportEnd.find(file, isZipped);
+            int lines =
+                    end.last() == null ? 0 : (int) requireNonNull(end.last().place()).offset() + 1;
+            try (ExportFile resumed = ExportFile.open(file, isZipped, end)) {
+                for (String line : all.lines().skip(lines).toList()) {
+                    resumed.out().write((line + "\n").getBytes(UTF_8));
+                }
+            }
+
+            assertThat(text(file)).as("cut at %d", length).isEqualTo(all);
+            assertThat(ExportEnd.find(file, isZipped).isTorn()).isFalse();
+        }
+    }
+
+    @Test
+    void exportResumesAfterATornHeaderOrZeros() throws IOException {
+        log.with("t", "a \"b\"\n", "c", "d");
+        for (byte[] tail : List.of(TORN_HEADER, new byte[512])) {
+            Path file = Files.write(dir.resolve("t.gz"), join(member(TWO_LINES), tail));
+
+            CliRun run = export(file);
+
+            assertThat(run.exitCode()).as(run.err()).isZero();
+            assertThat(run.err()).contains("removed the incomplete end", "entries exported: 1");
+            assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void repairKeepsTheEntriesAndThePermissionsOfATornFile() throws IOException {
+        log.with("t", "a \"b\"\n", "c");
+        byte[] member = member(TWO_LINES);
+        Path file = Files.write(dir.resolve("t.gz"), Arrays.copyOf(member, member.length - 6));
+        var ownerOnly = PosixFilePermissions.fromString("rw-------");
+        Files.setPosixFilePermissions(file, ownerOnly);
+
+        assertThat(export(file).err()).contains("entries exported: 0");
+        assertThat(text(file)).isEqualTo(TWO_LINES);
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(ownerOnly);
+    }
+
+    @Test
+    void lastEntryWithoutANewlineIsKept() throws IOException {
+        log.with("t", "a \"b\"\n", "c", "d");
+        Path file = Files.writeString(dir.resolve("t"), TWO_LINES.strip());
+
+        assertThat(export(file).err()).contains("entries exported: 1");
+        assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
+    }
+
+    @Test
+    void damageThatIsNotATornEndIsRefusedWithTheCure() throws IOException {
+        log.with("t", "a \"b\"\n", "c", "d");
+        byte[] intact = member(TWO_LINES);
+        for (byte[] rest :
+                List.of(
+                        join(TORN_HEADER, member(THIRD_LINE)),
+                        join(new byte[512], member(THIRD_LINE)),
+                        withWrongChecksum(THIRD_LINE),
+                        THIRD_LINE.getBytes(UTF_8))) {
+            assertRefused("t.gz", join(intact, rest), "truncate -s " + intact.length);
+        }
+        assertRefused("t", (TWO_LINES + "\0\0\0\0" + THIRD_LINE).getBytes(UTF_8), "line 3");
+        byte[] repeating = member(TWO_LINES + TWO_LINES);
+        assertRefused("t.gz", Arrays.copyOf(repeating, repeating.length - 4), "out of order");
+    }
+
+    @Test
+    void tornFileOfAnotherTopicIsNotRepaired() throws IOException {
+        log.with("t", "other", "entries");
+
+        assertRefused("t", (TWO_LINES + "{\"seg").getBytes(UTF_8), "ends with entry 1:1");
+    }
+
+    private void assertRefused(String name, byte[] content, String words) throws IOException {
+        Path file = Files.write(dir.resolve(name), content);
+        CliRun run = export(file);
+        assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.USAGE);
+        assertThat(run.err()).contains(words, "nothing was written");
+        assertThat(file).hasBinaryContent(content);
+    }
+
+    @Test
+    void entryWhoseEscapesWouldExceedTheLongestLineIsWrittenInBase64() {
+        Buffer zeros = Buffer.buffer(new byte[EntryLine.TEXT_BYTES_MAX / 5]);
+
+        Buffer line = new EntryLine(Place.FIRST, null, zeros).write();
+
+        assertThat(line.length()).isLessThan(2 * zeros.length());
+        assertThat(EntryLineParser.parse(line.getBytes()).payload().equals(zeros)).isTrue();
     }
 }

@@ -115,7 +115,10 @@ class UserProjectTest {
                 .isSubsetOf(withModules(jars(System.getProperty("java.class.path"))));
         assertThat(jars)
                 .as("libraries that only the command line needs")
-                .noneMatch(jar -> jar.matches("(picocli|jline|progressbar|ascii-table)-.*"));
+                .noneMatch(
+                        jar ->
+                                jar.matches(
+                                        "(picocli|jline|progressbar|ascii-table|commons-compress)-.*"));
     }
 
     @Test

@@ -1,0 +1,279 @@
+package io.walrus.cli;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.Json;
+import io.walrus.client.KeyedEntry;
+import io.walrus.client.Place;
+import io.walrus.text.JsonText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses one {@link EntryLine}. Only the fields that make up the entry can be invalid: a place or a
+ * time in another form is treated as absent, and unknown fields are skipped.
+ */
+final class EntryLineParser {
+
+    private static final int SHOWN_CHARS_MAX = 30;
+    private static final int DIGITS_MAX = 18;
+    private static final int NESTING_MAX = 100_000;
+    private static final char BYTE_ORDER_MARK = '\ufeff';
+
+    /** Stands for bytes that are not UTF-8. As a lone surrogate, it cannot get into an entry. */
+    private static final String NOT_UTF8 = "\udcff";
+
+    /** Accepts the numbers that other programs write, such as NaN, in the fields that it skips. */
+    private static final JsonFactory JSON =
+            JsonFactory.builder()
+                    .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
+                    .enable(JsonReadFeature.ALLOW_LEADING_ZEROS_FOR_NUMBERS)
+                    .enable(JsonReadFeature.ALLOW_LEADING_PLUS_SIGN_FOR_NUMBERS)
+                    .enable(JsonReadFeature.ALLOW_LEADING_DECIMAL_POINT_FOR_NUMBERS)
+                    .enable(JsonReadFeature.ALLOW_TRAILING_DECIMAL_POINT_FOR_NUMBERS)
+                    .enable(JsonReadFeature.ALLOW_TRAILING_COMMA)
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .maxNumberLength(Integer.MAX_VALUE)
+                                    .maxNestingDepth(NESTING_MAX)
+                                    .build())
+                    .build();
+
+    private final CharBuffer line;
+    private final JsonParser parser;
+    private String field = "";
+    private String otherFields = "";
+    private long segment = -1;
+    private long offset = -1;
+    private @Nullable Instant time;
+    private @Nullable Buffer payload;
+    private @Nullable String key;
+
+    private EntryLineParser(CharBuffer line, JsonParser parser) {
+        this.line = line;
+        this.parser = parser;
+    }
+
+    /**
+     * Parses a line without its newline.
+     *
+     * @throws IllegalArgumentException if it is not an entry; the message says why
+     */
+    static EntryLine parse(byte[] bytes) {
+        try {
+            CharBuffer line =
+                    StandardCharsets.UTF_8
+                            .newDecoder()
+                            .onMalformedInput(CodingErrorAction.REPLACE)
+                            .replaceWith(NOT_UTF8)
+                            .decode(ByteBuffer.wrap(bytes));
+            // Files that were joined with cat can have a mark on any line.
+            if (!line.isEmpty() && line.get(0) == BYTE_ORDER_MARK) {
+                line.put(0, ' ');
+            }
+            try (JsonParser parser = JSON.createParser(line.array(), 0, line.limit())) {
+                return new EntryLineParser(line, parser).parse();
+            }
+        } catch (IOException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    private EntryLine parse() throws IOException {
+        int start = skipSpace(0);
+        if (start == line.limit() || line.get(start) != '{') {
+            throw invalid(
+                    "expected a JSON object such as {\"text\":\"two eggs\"}, found " + at(start));
+        }
+        try {
+            parser.nextToken();
+            while (parser.nextToken() != JsonToken.END_OBJECT) {
+                field = parser.currentName();
+                readField(parser.nextToken());
+                parser.skipChildren();
+            }
+        } catch (JsonProcessingException broken) {
+            throw invalid(explain(broken));
+        }
+        int rest = skipSpace((int) parser.currentLocation().getCharOffset());
+        if (rest < line.limit()) {
+            throw invalid("expected the line to end after the closing }, found " + at(rest));
+        }
+        if (payload == null) {
+            throw invalid(
+                    "expected the entry in a field \"text\" or \"base64\", found "
+                            + (otherFields.isEmpty() ? "neither" : "only " + otherFields));
+        }
+        boolean hasPlace = 1 <= segment && segment <= Integer.MAX_VALUE && offset >= 0;
+        return new EntryLine(
+                hasPlace ? new Place((int) segment, offset) : null,
+                time,
+                key == null ? payload : withKey(key, payload));
+    }
+
+    private void readField(JsonToken value) throws IOException {
+        // Tools that give all records the same fields write null for a missing one.
+        if (value == JsonToken.VALUE_NULL) {
+            return;
+        }
+        switch (field) {
+            case "segment" -> segment = number(value);
+            case "offset" -> offset = number(value);
+            case "time" -> time = time(parser.getText());
+            case "key" -> {
+                key = string(value);
+                utf8(key);
+            }
+            case "text", "base64" -> {
+                if (payload != null) {
+                    throw invalid("expected one field \"text\" or \"base64\", found two");
+                }
+                payload = field.equals("text") ? utf8(string(value)) : base64(string(value));
+            }
+            case "headers" ->
+                    throw invalid(
+                            "found a field \"headers\"; headers belong in the first line of the entry itself");
+            default -> {
+                if (otherFields.length() < 3 * SHOWN_CHARS_MAX) {
+                    otherFields += (otherFields.isEmpty() ? "" : ", ") + quoted(field);
+                }
+            }
+        }
+    }
+
+    private long number(JsonToken value) throws IOException {
+        return value == JsonToken.VALUE_NUMBER_INT && parser.getTextLength() <= DIGITS_MAX
+                ? Long.parseLong(parser.getText())
+                : -1;
+    }
+
+    private static @Nullable Instant time(String text) {
+        try {
+            return Instant.parse(text);
+        } catch (DateTimeException otherForm) {
+            return null;
+        }
+    }
+
+    private String string(JsonToken value) throws IOException {
+        if (value == JsonToken.VALUE_STRING) {
+            return parser.getText();
+        }
+        String found =
+                switch (value) {
+                    case START_OBJECT -> "an object";
+                    case START_ARRAY -> "an array";
+                    default -> shortened(parser.getText());
+                };
+        throw invalid("\"%s\" must be a string in double quotes, found %s".formatted(field, found));
+    }
+
+    private Buffer utf8(String text) {
+        CharBuffer chars = CharBuffer.wrap(text);
+        try {
+            ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(chars);
+            return Buffer.buffer(bytes.limit()).appendBytes(bytes.array(), 0, bytes.limit());
+        } catch (CharacterCodingException malformed) {
+            throw invalid(
+                    chars.get(chars.position()) == NOT_UTF8.charAt(0)
+                            ? ("\"%s\" must be UTF-8, found other bytes at character %d; name the file's"
+                                            + " encoding, as in --encoding windows-1252")
+                                    .formatted(field, chars.position() + 1)
+                            : "\"%s\" must be valid Unicode, found the lone surrogate \\u%04x"
+                                    .formatted(field, (int) chars.get(chars.position())));
+        }
+    }
+
+    /** Also accepts wrapped lines and the URL-safe alphabet. */
+    private static Buffer base64(String text) {
+        String standard =
+                text.replace("\n", "")
+                        .replace("\r", "")
+                        .strip()
+                        .replace('-', '+')
+                        .replace('_', '/');
+        try {
+            return Buffer.buffer(Base64.getDecoder().decode(standard));
+        } catch (IllegalArgumentException wrong) {
+            throw invalid(
+                    "\"base64\" must be in Base64, found %s (%s)"
+                            .formatted(quoted(text), wrong.getMessage()));
+        }
+    }
+
+    /** Gives a plain entry the key; an exported entry has it already. */
+    private static Buffer withKey(String key, Buffer payload) {
+        Optional<KeyedEntry> keyed = KeyedEntry.read(payload);
+        if (keyed.isEmpty()) {
+            return new KeyedEntry(key, payload).write();
+        }
+        // Compares UTF-8, in which the export replaced any lone surrogate.
+        if (!Buffer.buffer(keyed.get().key()).equals(Buffer.buffer(key))) {
+            throw invalid(
+                    "\"key\" differs from the key in the first line of the entry: expected %s, found %s"
+                            .formatted(quoted(keyed.get().key()), quoted(key)));
+        }
+        return payload;
+    }
+
+    private String explain(JsonProcessingException broken) throws IOException {
+        String name = parser.currentName() == null ? field : parser.currentName();
+        String where = name.isEmpty() ? "" : " in or after the field " + quoted(name);
+        if (broken.getLocation() == null) {
+            return "the JSON exceeds a limit" + where + ": " + broken.getOriginalMessage();
+        }
+        int index = (int) Math.min(broken.getLocation().getCharOffset(), line.limit());
+        if (skipSpace(index) == line.limit()
+                && broken.getOriginalMessage().contains("end-of-input")) {
+            return "expected a complete JSON object, but the line ends" + where;
+        }
+        return "invalid JSON%s at %s; found %s"
+                .formatted(
+                        where,
+                        JsonText.explain(broken).replaceFirst("^line \\d+, ", ""),
+                        at(index));
+    }
+
+    private int skipSpace(int from) {
+        int index = from;
+        while (index < line.limit() && " \t\r".indexOf(line.get(index)) >= 0) {
+            index++;
+        }
+        return index;
+    }
+
+    /** The text at an index of the line, for a message. */
+    private String at(int index) {
+        int end = Math.min(line.limit(), index + SHOWN_CHARS_MAX + 1);
+        return index == end
+                ? "the end of the line"
+                : quoted(line.subSequence(index, end).toString());
+    }
+
+    private static String quoted(String text) {
+        return Json.encode(shortened(text));
+    }
+
+    private static String shortened(String text) {
+        return text.length() > SHOWN_CHARS_MAX ? text.substring(0, SHOWN_CHARS_MAX) + "..." : text;
+    }
+
+    private static IllegalArgumentException invalid(String message) {
+        return new IllegalArgumentException(message);
+    }
+}

@@ -1,0 +1,83 @@
+package io.walrus.cli;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.DeadLetter;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The longest request that a server accepts, and what follows from that for an import.
+ *
+ * @param marginBytes see {@link FrameParser#MARGIN_BYTES}; 0 for a server of an earlier release
+ */
+record FrameLimit(int bytesMax, int marginBytes) {
+
+    /** Room for the header of any request that carries entries, also between nodes. */
+    private static final int HEADER_BYTES_MAX = 1 << 10;
+
+    /** Reads the reply to HELLO. */
+    static FrameLimit of(Reply hello) {
+        JsonObject json =
+                hello instanceof Reply.Json text ? StateTable.parse(text) : new JsonObject();
+        return new FrameLimit(
+                json.getInteger("frame_bytes_max", FrameParser.FRAME_BYTES_MAX),
+                Math.min(FrameParser.MARGIN_BYTES, json.getInteger("frame_margin_bytes", 0)));
+    }
+
+    boolean admits(Command command) {
+        int margin = Math.min(marginBytes, CommandWriter.marginBytes(command));
+        return CommandWriter.bodyBytesMax(command) <= bytesMax + margin;
+    }
+
+    /** How many bytes the entries of a batch may take together, with their lengths. */
+    int batchBytesMax() {
+        return bytesMax - HEADER_BYTES_MAX;
+    }
+
+    /**
+     * Checks that an entry can be imported by itself. Only headers may use the margin, so that the
+     * dead letter of an imported entry can be imported too.
+     *
+     * @throws IllegalArgumentException if it is too large
+     */
+    void check(String topic, Buffer entry) {
+        if (entry.length() <= batchBytesMax()) {
+            return;
+        }
+        long needed =
+                marginBytes == 0
+                        ? CommandWriter.bodyBytesMax(
+                                new Command.AppendNumbered(topic, 1, 0, 0, List.of(entry)))
+                        : Math.max(
+                                withoutLetterHeaders(entry).length(),
+                                entry.length() + HEADER_BYTES_MAX - marginBytes);
+        if (needed > bytesMax) {
+            throw new IllegalArgumentException(
+                    ("the entry has %d bytes, which needs a frameBytesMax of at least %d on the nodes,"
+                                    + " but it is %d; raise it%s")
+                            .formatted(
+                                    entry.length(),
+                                    needed,
+                                    bytesMax,
+                                    marginBytes == 0 ? ", or upgrade the nodes" : ""));
+        }
+    }
+
+    /** A group that reads dead letters has dead letters too, so the headers can be nested. */
+    private static Buffer withoutLetterHeaders(Buffer entry) {
+        Buffer payload = entry;
+        while (entry.length() - payload.length() <= FrameParser.MARGIN_BYTES) {
+            Optional<DeadLetter> letter = DeadLetter.read(payload);
+            if (letter.isEmpty() || letter.get().group().isEmpty()) {
+                break;
+            }
+            payload = letter.get().payload();
+        }
+        return payload;
+    }
+}
