@@ -161,30 +161,41 @@ final class PutCommand implements Runnable {
     private void putAll(String name, InputStream in, long sizeBytes, String source) {
         ServerConnection connection = root.connect(spec.commandLine(), server);
         if (input.isWhole()) {
-            putOne(root, connection, name, entry(whole(in, source)));
+            putWhole(connection, name, in, source);
         } else {
             putLines(connection, name, in, sizeBytes, source);
         }
     }
 
-    private static byte[] whole(InputStream in, String source) {
-        byte[] bytes;
+    private void putWhole(ServerConnection connection, String name, InputStream in, String source) {
+        Buffer bytes = read(in, connection.frameLimit().bytesMax(), source);
+        Buffer entry = entry(bytes.getBytes());
+        if (connection.frameLimit().admits(new Command.Put(name, entry))) {
+            putOne(root, connection, name, entry);
+            return;
+        }
+        // Only an entry beyond the default limit is worth asking the server for its own.
+        FrameLimit limit = FrameLimit.of(connection.ask(new Command.Hello()));
+        bytes.appendBuffer(read(in, Math.max(0, limit.bytesMax() + 1 - bytes.length()), source));
+        if (bytes.length() > limit.bytesMax()) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s has more than the %d bytes that one entry may have; nothing was sent"
+                            .formatted(source, limit.bytesMax()));
+        }
+        try (ServerConnection wider = connection.withLimit(limit)) {
+            putOne(root, wider, name, entry(bytes.getBytes()));
+        }
+    }
+
+    private static Buffer read(InputStream in, int bytesMax, String source) {
         try {
-            bytes = in.readNBytes(LineSource.LINE_BYTES_MAX + 1);
+            return Buffer.buffer(in.readNBytes(bytesMax));
         } catch (IOException failure) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "cannot read " + source + ": " + failure.getMessage() + "; nothing was sent");
         }
-        if (bytes.length > LineSource.LINE_BYTES_MAX) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    source
-                            + " has more than the "
-                            + LineSource.LINE_BYTES_MAX
-                            + " bytes that one entry may have; nothing was sent");
-        }
-        return bytes;
     }
 
     private void putLines(

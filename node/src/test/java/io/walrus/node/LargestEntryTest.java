@@ -9,7 +9,6 @@ import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.client.DeadLetter;
 import io.walrus.client.Entry;
-import io.walrus.client.Place;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
@@ -35,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The largest entry that a node accepts, and its dead letter, can be read and moved. */
 class LargestEntryTest {
 
-    /** Smaller than the batches of an import, which therefore have to adapt. */
-    private static final int FRAME_BYTES_MAX = 200_000;
+    /** Above the default, so the command line has to ask for it. */
+    private static final int FRAME_BYTES_MAX = 1_200_000;
 
     private static final String LONGEST_NAME = "n".repeat(TopicName.LENGTH_MAX);
 
@@ -76,13 +75,14 @@ class LargestEntryTest {
     }
 
     @Test
-    void batchesOfAnImportFitTheLimitOfTheNode() throws IOException {
-        Path file = Files.writeString(dir.resolve("many"), line(1_000).repeat(600));
-        await(WALRUS.client().register("many"));
+    void putSendsAWholeFileUpToTheLimitOfTheNode() throws IOException {
+        String content = "x".repeat(FRAME_BYTES_MAX - "PUT whole ".length());
+        Path file = Files.writeString(dir.resolve("whole"), content);
+        await(WALRUS.client().register("whole"));
 
-        walrus("topic", "import", "many", file.toString());
+        walrus("put", "whole", "--whole", "--file", file.toString());
 
-        assertThat(await(WALRUS.client().end("many"))).isEqualTo(new Place(1, 600));
+        assertThat(first("whole")).isEqualTo(Buffer.buffer(content));
     }
 
     @Test
@@ -93,7 +93,7 @@ class LargestEntryTest {
         Run run = run("topic", "import", "larger", file.toString());
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("line 1", "frameBytesMax of at least 200001");
+        assertThat(run.err()).contains("line 1", "frameBytesMax of at least 1200001");
     }
 
     private static String line(int entryBytes) {
