@@ -96,6 +96,10 @@ final class EntryLineParser {
 
     private EntryLine parse() throws IOException {
         int start = skipSpace(0);
+        if (start < line.limit() && line.get(start) == '[') {
+            throw invalid(
+                    "expected a JSON object on each line, found an array; jq -c '.[]' converts it");
+        }
         if (start == line.limit() || line.get(start) != '{') {
             throw invalid(
                     "expected a JSON object such as {\"text\":\"two eggs\"}, found " + at(start));
@@ -187,7 +191,8 @@ final class EntryLineParser {
         CharBuffer chars = CharBuffer.wrap(text);
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(chars);
-            return Buffer.buffer(bytes.limit()).appendBytes(bytes.array(), 0, bytes.limit());
+            return Buffer.buffer(bytes.limit())
+                    .appendBytes(bytes.array(), bytes.arrayOffset(), bytes.limit());
         } catch (CharacterCodingException malformed) {
             throw invalid(
                     chars.get(chars.position()) == NOT_UTF8.charAt(0)

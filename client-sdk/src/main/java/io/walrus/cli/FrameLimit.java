@@ -40,8 +40,8 @@ record FrameLimit(int bytesMax, int marginBytes) {
     }
 
     /**
-     * Checks that an entry can be imported by itself. Only headers may use the margin, so that the
-     * dead letter of an imported entry can be imported too.
+     * Checks that an entry fits into a request. Only headers may use the margin, so that the dead
+     * letter of an imported entry can be imported too.
      *
      * @throws IllegalArgumentException if it is too large
      */

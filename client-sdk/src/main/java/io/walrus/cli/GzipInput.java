@@ -127,7 +127,7 @@ final class GzipInput extends BlockInput {
 
     /**
      * Holds zeros back until another byte follows them. Zeros are valid compressed data, and would
-     * be decoded as lines that nobody wrote.
+     * be decoded as lines that were never written.
      */
     private final class Source extends BlockInput {
         private final InputStream in;

@@ -113,7 +113,7 @@ final class TopicExportCommand implements Runnable {
             }
             checkIsOf(name, last);
             start = new Place(last.place().segment(), last.place().offset() + 1);
-            group.root().note("going on behind entry " + last.place() + " of " + file);
+            group.root().note("resuming after entry " + last.place() + " of " + file);
         }
         try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
             if (end.isTorn()) {

@@ -88,7 +88,7 @@ class TopicExportTest extends CliAtServer {
             Path file = dir.resolve(name);
             CliRun more = export(file);
             assertThat(more.err())
-                    .isEqualTo("going on behind entry 1:1 of " + file + "\nentries exported: 1\n");
+                    .isEqualTo("resuming after entry 1:1 of " + file + "\nentries exported: 1\n");
             assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
             assertThat(export(file).exitCode()).isZero();
             assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
@@ -274,5 +275,20 @@ class TopicImportTest extends CliAtServer {
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
         assertThat(run.err()).contains("line 2: the entry has 1048570 bytes", "upgrade the nodes");
         assertStored(1);
+    }
+
+    @Test
+    void batchesFitASmallFrameLimit() throws IOException {
+        Files.writeString(file, lines(0, 2_500));
+        useServer(
+                request ->
+                        request instanceof Command.Hello
+                                ? new Reply.Json("{\"frame_bytes_max\":4000}")
+                                : log.apply(request));
+
+        assertThat(importFile().exitCode()).isZero();
+        assertStored(2_500);
+        assertThat(server.received())
+                .allMatch(request -> CommandWriter.bodyBytesMax((Command) request) <= 4_000);
     }
 }
