@@ -23,15 +23,12 @@ enum Resource {
         return heading;
     }
 
-    /**
-     * Compares the median of the last quarter of the samples with that of the second quarter. The
-     * first quarter is the warm-up, and medians ignore the peaks that stalling clients cause.
-     */
+    /** Compares the last quarter of the samples with the second. The first is the warm-up. */
     Optional<String> growthIn(List<Long> samples) {
         int quarter = samples.size() / 4;
         return growth(
-                median(samples.subList(quarter, 2 * quarter)),
-                median(samples.subList(samples.size() - quarter, samples.size())));
+                level(samples.subList(quarter, 2 * quarter)),
+                level(samples.subList(samples.size() - quarter, samples.size())));
     }
 
     /** Describes the growth if it exceeds the tolerance. */
@@ -43,7 +40,10 @@ enum Resource {
                 : Optional.empty();
     }
 
-    private static long median(List<Long> samples) {
-        return samples.stream().sorted().toList().get(samples.size() / 2);
+    /**
+     * The median, which ignores peaks; for open files the lowest value, since sockets come and go.
+     */
+    private long level(List<Long> samples) {
+        return samples.stream().sorted().toList().get(this == OPEN_FILES ? 0 : samples.size() / 2);
     }
 }

@@ -20,4 +20,12 @@ class ResourceTest {
 
         assertThat(Resource.MAPPINGS.growthIn(samples)).isEmpty();
     }
+
+    @Test
+    void connectionsThatComeAndGoAreNotGrowth() {
+        List<Long> samples =
+                List.of(80L, 90L, 100L, 100L, 100L, 100L, 100L, 100L, 100L, 100L, 140L, 140L);
+
+        assertThat(Resource.OPEN_FILES.growthIn(samples)).isEmpty();
+    }
 }
