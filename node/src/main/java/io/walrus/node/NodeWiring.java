@@ -134,7 +134,12 @@ final class NodeWiring {
                 .compose(stamped -> startRouting())
                 .compose(routing -> openForThisProcess())
                 .compose(opened -> openClientPort())
-                .onSuccess(serving -> outOfMemory.whenCaught(onOutOfMemory));
+                .onSuccess(
+                        serving -> {
+                            if (!isStopping) {
+                                outOfMemory.whenCaught(onOutOfMemory);
+                            }
+                        });
     }
 
     /** Connections that are open go on with the certificates they were made with. */

@@ -37,7 +37,7 @@ public final class WalrusNode {
     private final NodeOptions options;
     private final AtomicReference<Life> life = new AtomicReference<>(Life.NEW);
 
-    /** The stop that the node began by itself, if it did. */
+    /** The stop that followed an {@link OutOfMemoryError}, if there was one. */
     private volatile Future<Void> ownStop = Future.succeededFuture();
 
     /**
@@ -115,7 +115,7 @@ public final class WalrusNode {
      * the metadata, a state that differs from the other nodes', or the node was removed from its
      * cluster while it was cut off. Nothing is acknowledged any more then; stop the node. Also
      * fails, with the {@link OutOfMemoryError}, when the node has run out of memory; it then stops
-     * by itself, and {@link #stop} waits for that. Never completes otherwise.
+     * automatically, and {@link #stop} waits for that. Never completes otherwise.
      */
     public Future<Void> failure() {
         return wiring.failure();

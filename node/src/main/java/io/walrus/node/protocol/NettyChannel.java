@@ -18,8 +18,8 @@ final class NettyChannel {
     }
 
     /**
-     * Stops or resumes reading at once. A socket that is paused through Vert.x goes on to buffer
-     * more than a mebibyte, which no budget would cover.
+     * Stops or resumes reading at once. A socket that is paused through Vert.x still buffers more
+     * than a mebibyte, which no budget would cover.
      */
     void setReading(boolean isReading) {
         netty.channel().config().setAutoRead(isReading);

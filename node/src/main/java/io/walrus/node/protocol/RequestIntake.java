@@ -201,7 +201,7 @@ final class RequestIntake {
         return parkedBytes > 0;
     }
 
-    /** Whether it is blocked, and so many others are that their bytes exceed the budget. */
+    /** Whether it is blocked, and the bytes of all blocked connections exceed their budget. */
     boolean isOverflowing() {
         return isBlocked() && !isPeer && memory.budget(Use.UNPARSED).freeBytes() < 0;
     }

@@ -78,7 +78,7 @@ public final class ReplyMemory {
             // The other node has reserved memory for it, and must not wait for this node's clients.
             handler.accept(request.with(limited(request.command(), capped), request.answer()));
         } else if (request.command().waitMillis() > 0) {
-            // Each attempt of a TAKE that waits is admitted by itself.
+            // Each attempt of a TAKE that waits is admitted separately.
             handler.accept(request);
         } else {
             reserve(request, capped, handler);

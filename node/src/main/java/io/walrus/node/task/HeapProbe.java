@@ -3,8 +3,8 @@ package io.walrus.node.task;
 import java.lang.ref.SoftReference;
 
 /**
- * Notices that the heap ran out even if the error was swallowed, as a future that nobody looks at
- * does.
+ * Notices that the heap ran out even if the error was swallowed, for example by a future whose
+ * result is ignored.
  *
  * <p>The JVM clears all soft references before it throws an {@link OutOfMemoryError} for the heap,
  * and otherwise keeps those that were used recently. So one thread must poll the probe about every

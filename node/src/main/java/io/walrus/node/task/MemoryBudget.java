@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * {@link NodeMemory} has the budgets of a node.
  *
  * <p>Thread-safe; nothing blocks. The lock guards the queue of waiters and is taken only while
- * somebody waits.
+ * there are waiters.
  */
 public final class MemoryBudget {
 
@@ -32,7 +32,7 @@ public final class MemoryBudget {
         this.limitBytes = limitBytes;
     }
 
-    /** Reserves the bytes if they fit and nobody is waiting; returns whether it did. */
+    /** Reserves the bytes if they fit and no caller is waiting; returns whether it did. */
     public boolean tryReserve(long bytes) {
         return waiting == 0 && reserveIfUsedAtMost(limitBytes - bytes, bytes);
     }

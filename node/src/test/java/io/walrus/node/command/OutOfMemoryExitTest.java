@@ -62,7 +62,7 @@ class OutOfMemoryExitTest {
                 .endsWith("memoryBytesMax");
     }
 
-    /** Runs out of memory, and would then continue for ever. */
+    /** Runs out of memory, and would then keep running. */
     static final class Child {
 
         private static final List<byte[]> HELD = new ArrayList<>(100_000);
@@ -97,7 +97,7 @@ class OutOfMemoryExitTest {
                     HELD.add(new byte[1_000]);
                 }
             } catch (OutOfMemoryError swallowed) {
-                // Nobody hears of it.
+                // The error is deliberately not reported.
             }
         }
     }
