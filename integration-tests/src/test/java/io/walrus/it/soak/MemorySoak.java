@@ -71,21 +71,21 @@ class MemorySoak {
                                         ports.stream().map(port -> "127.0.0.1:" + port).toList()));
         List<TopicLoad> topics =
                 List.of(
-                        new TopicLoad(client, "small", 100, number -> 4 + number % 2_000),
+                        new TopicLoad(client, "small", 200, number -> 4 + number % 2_000),
                         new TopicLoad(
                                 client,
                                 "large",
                                 1,
-                                number -> number % 10 == 0 ? 900_000 : 100_000));
+                                number -> number % 10 == 0 ? 900_000 : 200_000));
         var stopWriters = new ArrayList<Runnable>();
         for (TopicLoad topic : topics) {
-            stopWriters.add(repeat(400, topic::write));
-            repeat(400, topic::read);
-            repeat(400, topic::work);
+            stopWriters.add(repeat(1_000, topic::write));
+            repeat(1_000, topic::read);
+            repeat(1_000, topic::work);
         }
         try (var slow = new SlowClients(ports, "large")) {
-            repeat(2_000, slow::readSlowly);
-            repeat(15_000, slow::stallOrLeave);
+            repeat(3_000, slow::readSlowly);
+            repeat(23_000, slow::stallOrLeave);
             watch(minutes, topics, slow);
         }
         stopWriters.forEach(Runnable::run);

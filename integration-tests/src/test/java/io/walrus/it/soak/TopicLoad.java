@@ -29,7 +29,7 @@ final class TopicLoad {
 
     private static final long KEPT_BYTES = 6 << 20;
     private static final int GIVEN_BACK_ONE_IN = 7;
-    private static final int READS_PER_COMMIT = 10;
+    private static final int READS_PER_COMMIT = 5;
     private static final String CURSOR = "soak";
 
     private final WalrusClient client;
@@ -101,7 +101,7 @@ final class TopicLoad {
                         .setEntriesMax(500)
                         .setBytesMax(4 << 20)
                         .setHoldMillis(10_000)
-                        .setWaitMillis(1_000);
+                        .setWaitMillis(500);
         for (TakenEntry entry : group.take(options).await()) {
             int number = checkedNumber(entry.payload());
             assertThat(isDone(number))
