@@ -64,7 +64,10 @@ record ClusterHealth(
                                         + (answering() == 1 ? " answers" : " answer"),
                                 counted(topics, "topic"),
                                 drained(),
-                                replicated() + forecasts());
+                                replicated()
+                                        + warnings().stream()
+                                                .map(warning -> "; " + warning)
+                                                .collect(Collectors.joining()));
         return isWell()
                 ? "Healthy: " + scope + "."
                 : "NOT healthy: " + String.join("; ", problems) + ". (" + scope + ")";
@@ -84,12 +87,18 @@ record ClusterHealth(
         return replicas == null ? "" : "; " + replicas.sentence();
     }
 
-    /** Of the nodes whose disks fill up, which is no problem yet. */
-    private String forecasts() {
+    /**
+     * Disks that are filling up and clocks that disagree. Neither prevents the cluster from
+     * working.
+     */
+    List<String> warnings() {
         return nodes.stream()
-                .filter(node -> node.view() != null && node.view().diskForecast() != null)
-                .map(node -> "; node " + node.id() + ": " + node.view().diskForecast())
-                .collect(Collectors.joining());
+                .filter(node -> node.view() != null)
+                .flatMap(
+                        node ->
+                                node.view().warnings().stream()
+                                        .map(warning -> "node " + node.id() + ": " + warning))
+                .toList();
     }
 
     /** Only a leader knows that its followers lag, and only a node knows what it copies. */

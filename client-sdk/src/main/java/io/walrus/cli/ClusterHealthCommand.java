@@ -65,6 +65,9 @@ final class ClusterHealthCommand implements Callable<Integer> {
                         .put("topics", health.topics())
                         .put("draining", new JsonArray(List.copyOf(health.draining())))
                         .put("problems", health.problems());
+        if (!health.warnings().isEmpty()) {
+            json.put("warnings", health.warnings());
+        }
         if (health.replicas() != null) {
             json.put("segments_with_too_few_replicas", health.replicas().tooFew());
         }

@@ -31,30 +31,29 @@ final class ClusterRetentionCommand implements Runnable {
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
-        Optional<Retention> rule = keep.rule(spec.commandLine());
+        boolean isGiven = keep.check(spec);
         ServerConnection connection = root.connect(spec.commandLine(), server);
+        var change = new RetentionChange(root, connection, keep);
+        Retention current = change.clusterRule();
+        Retention rule = isGiven ? keep.rule(spec.commandLine(), current) : current;
+        String kept = "topics without a rule of their own keep " + RetentionText.kept(rule);
         if (isTrial) {
-            excess(connection, rule.orElseGet(() -> current(connection)))
+            excess(connection, rule)
                     .ifPresentOrElse(root::writeLine, () -> root.note("would remove nothing"));
-        } else if (rule.isPresent()) {
-            connection.call(new Command.KeepAll(rule.get()));
-            root.note(
-                    "OK: topics without a rule of their own keep "
-                            + RetentionText.kept(rule.get())
-                            + (rule.get().equals(Retention.EVERYTHING)
-                                    ? ""
-                                    : "; " + RetentionText.SOON));
+        } else if (!isGiven) {
+            root.writeLine(kept);
+        } else if (rule.equals(Retention.EVERYTHING)) {
+            connection.call(new Command.KeepAll(rule));
+            root.note("OK: " + kept);
         } else {
-            root.writeLine(
-                    "topics without a rule of their own keep "
-                            + RetentionText.kept(current(connection)));
+            if (keep.asks(root)) {
+                excess(connection, rule)
+                        .ifPresent(table -> change.confirm("This permanently removes:\n" + table));
+            }
+            connection.call(new Command.KeepAll(rule));
+            root.note(
+                    "OK: " + kept + ". Only whole segments are removed, so a topic may hold more.");
         }
-    }
-
-    private static Retention current(ServerConnection connection) {
-        JsonObject metrics = StateTable.parse(ClusterCommand.metrics(connection));
-        return Retention.parse(metrics.getString("retention", Retention.EVERYTHING.word()))
-                .orElse(Retention.EVERYTHING);
     }
 
     /** A line for each topic that would lose something; empty if none would. */

@@ -5,9 +5,11 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * What one node's reply to METRICS says about the cluster; what it leaves out is null or empty.
@@ -23,7 +25,7 @@ import java.util.TreeSet;
  * @param replicated how far each member has the log, as the leader sees it
  * @param draining nodes that hand over what they lead and are given nothing new
  * @param replicas how the replicas of segments stand
- * @param diskForecast when the node's disk will be full, if that is near
+ * @param warnings sentences about the node's disk, if it will soon be full, and about its clock
  * @param stalls one sentence for each seal, copy or rollover of the node that makes no progress
  */
 record ClusterView(
@@ -38,7 +40,7 @@ record ClusterView(
         Map<Integer, Long> replicated,
         Set<Integer> draining,
         ReplicaView replicas,
-        String diskForecast,
+        List<String> warnings,
         List<String> stalls) {
 
     /** Where a node listens, for other nodes and for clients. */
@@ -86,7 +88,10 @@ record ClusterView(
                 replicated,
                 draining(metrics),
                 ReplicaView.of(metrics),
-                metrics.getString("disk_forecast"),
+                Stream.of("disk_forecast", "clock_warning")
+                        .map(metrics::getString)
+                        .filter(Objects::nonNull)
+                        .toList(),
                 stalls(object(metrics, "stalled")));
     }
 

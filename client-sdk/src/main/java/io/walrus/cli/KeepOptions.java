@@ -3,8 +3,8 @@ package io.walrus.cli;
 import io.walrus.protocol.Retention;
 import io.walrus.text.ByteSize;
 import java.time.Duration;
-import java.util.Optional;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -14,9 +14,9 @@ final class KeepOptions {
     @Option(
             names = "--keep-age",
             paramLabel = "TIME",
-            converter = DurationConverter.class,
+            converter = AgeConverter.class,
             description = "Remove entries that are older, such as 7d or 12h.")
-    private Duration age;
+    private Age age;
 
     @Option(
             names = "--keep-bytes",
@@ -37,23 +37,75 @@ final class KeepOptions {
                             + " Without a limit, remove what all cursors have passed.")
     private boolean unread;
 
+    @Option(
+            names = "--no-keep-unread",
+            description = "Turn --keep-unread off. Otherwise a new limit keeps it.")
+    private boolean dropsUnread;
+
+    @Option(names = "--yes", description = "Do not ask on a terminal before entries are removed.")
+    private boolean isConfirmed;
+
     @Option(names = "--keep-everything", description = "Remove nothing.")
     private boolean everything;
 
-    /** The rule that was typed; empty if none was. */
-    Optional<Retention> rule(CommandLine command) {
-        boolean isLimited = age != null || bytes != null || entries != null || unread;
-        if (everything && isLimited) {
-            throw new ParameterException(
-                    command, "--keep-everything goes without the other --keep options");
+    /** An age, and whether it was a number without a unit. */
+    record Age(Duration span, boolean isBare) {}
+
+    static final class AgeConverter implements CommandLine.ITypeConverter<Age> {
+        @Override
+        public Age convert(String text) {
+            return new Age(new DurationConverter().convert(text), text.matches("[0-9]+"));
         }
-        return isLimited
-                ? Optional.of(new Retention(millis(command), size(command), count(command), unread))
-                : Optional.of(Retention.EVERYTHING).filter(rule -> everything);
+    }
+
+    /** Checks the options, warns about an age without a unit, and returns whether any was given. */
+    boolean check(CommandSpec spec) {
+        CommandLine command = spec.commandLine();
+        if (everything && (isLimited() || unread)) {
+            throw new ParameterException(
+                    command, "--keep-everything cannot be combined with other --keep options");
+        }
+        if (unread && dropsUnread) {
+            throw new ParameterException(
+                    command, "--keep-unread cannot be combined with --no-keep-unread");
+        }
+        rule(command, Retention.EVERYTHING);
+        if (age != null && age.isBare()) {
+            long seconds = age.span().toSeconds();
+            WalrusCommand.rootOf(spec)
+                    .note(
+                            "warning: --keep-age %d has no unit and is read as seconds. Write %ds for seconds, or %dd for days."
+                                    .formatted(seconds, seconds, seconds));
+        }
+        return isLimited() || unread || dropsUnread || everything;
+    }
+
+    /** The rule that replaces the current one. Only an explicit option turns off its guard. */
+    Retention rule(CommandLine command, Retention current) {
+        if (everything) {
+            return Retention.EVERYTHING;
+        }
+        if (dropsUnread && !isLimited()) {
+            return new Retention(current.ageMillis(), current.bytes(), current.entries(), false);
+        }
+        return new Retention(
+                millis(command),
+                size(command),
+                count(command),
+                unread || current.unread() && !dropsUnread);
+    }
+
+    private boolean isLimited() {
+        return age != null || bytes != null || entries != null;
+    }
+
+    /** Whether a person must agree before entries are removed. */
+    boolean asks(WalrusCommand root) {
+        return !isConfirmed && root.streams().inIsTerminal();
     }
 
     private long millis(CommandLine command) {
-        return age == null ? 0 : atLeastOne(command, "--keep-age: a time", age.toMillis());
+        return age == null ? 0 : atLeastOne(command, "--keep-age: a time", age.span().toMillis());
     }
 
     private long count(CommandLine command) {

@@ -3,15 +3,13 @@ package io.walrus.cli;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Retention;
 import io.walrus.text.ByteSize;
+import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
 
 /** Retention rules, and what comes of them, for a person. */
 final class RetentionText {
-
-    static final String SOON = "what is beyond that is removed within a minute";
 
     private RetentionText() {}
 
@@ -19,7 +17,7 @@ final class RetentionText {
     static String kept(Retention rule) {
         List<String> limits = new ArrayList<>();
         if (rule.ageMillis() > 0) {
-            limits.add(span(Duration.ofMillis(rule.ageMillis())));
+            limits.add(TimeSpan.text(Duration.ofMillis(rule.ageMillis())));
         }
         if (rule.bytes() > 0) {
             limits.add(ByteSize.text(rule.bytes()));
@@ -28,28 +26,9 @@ final class RetentionText {
             limits.add("%,d entries".formatted(rule.entries()));
         }
         if (limits.isEmpty()) {
-            return rule.unread() ? "what a cursor has still to read" : "everything";
+            return rule.unread() ? "unread entries" : "everything";
         }
-        return String.join(" or ", limits)
-                + " at most"
-                + (rule.unread() ? ", and what a cursor has still to read" : "");
-    }
-
-    /** As {@code --keep-age} takes it. */
-    private static String span(Duration span) {
-        var parts = new StringJoiner("");
-        add(parts, span.toDays(), "d");
-        add(parts, span.toHoursPart(), "h");
-        add(parts, span.toMinutesPart(), "m");
-        add(parts, span.toSecondsPart(), "s");
-        add(parts, span.toMillisPart(), "ms");
-        return parts.toString();
-    }
-
-    private static void add(StringJoiner parts, long amount, String unit) {
-        if (amount > 0) {
-            parts.add(amount + unit);
-        }
+        return String.join(" or ", limits) + (rule.unread() ? ", and all unread entries" : "");
     }
 
     /** What a rule would remove, from a reply to EXCESS. */
@@ -64,5 +43,27 @@ final class RetentionText {
                         segments == 1 ? "segment" : "segments",
                         excess.getLong("entries", 0L),
                         ByteSize.text(excess.getLong("bytes", 0L)));
+    }
+
+    /** The effect of a rule that has just been set, from a reply to EXCESS. */
+    static String effect(Retention rule, JsonObject excess) {
+        String removed =
+                excess.getLong("segments", 0L) == 0
+                        ? "Nothing is removed now."
+                        : "Removing " + excess(excess) + ".";
+        long entries = excess.getLong("kept_entries", 0L);
+        long bytes = excess.getLong("kept_bytes", 0L);
+        boolean isOver =
+                rule.entries() > 0 && entries > rule.entries()
+                        || rule.bytes() > 0 && bytes > rule.bytes();
+        if (!isOver) {
+            return removed;
+        }
+        return "%s %,d entries (%s) remain, because only whole segments are removed, once newer ones fill the limit%s."
+                .formatted(
+                        removed,
+                        entries,
+                        ByteSize.text(bytes),
+                        rule.unread() ? " and every reader has passed them" : "");
     }
 }

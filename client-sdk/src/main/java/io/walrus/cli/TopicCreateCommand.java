@@ -40,7 +40,7 @@ final class TopicCreateCommand implements Runnable {
 
     @Override
     public void run() {
-        Optional<Retention> rule = keep.rule(spec.commandLine());
+        boolean hasRule = keep.check(spec);
         // All names are checked before the first is sent: a typing mistake changes nothing.
         List<Command> commands = new ArrayList<>();
         for (String topic : topics) {
@@ -49,12 +49,22 @@ final class TopicCreateCommand implements Runnable {
             if (replicas != null) {
                 commands.add(ReplicasNumber.forTopic(spec.commandLine(), name, replicas));
             }
-            if (rule.isPresent()) {
-                commands.add(new Command.Keep(name, rule));
-            }
         }
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
         commands.forEach(connection::call);
+        if (hasRule) {
+            // A topic may have existed, with entries and with a guard for the unread ones.
+            var change = new RetentionChange(group.root(), connection, keep);
+            for (String topic : topics) {
+                String name = WalrusCommand.topic(spec.commandLine(), topic);
+                Retention current = change.ruleOf(name);
+                Retention rule = keep.rule(spec.commandLine(), current);
+                String result = change.apply(name, Optional.of(rule), rule);
+                if (current.unread() && rule.unread()) {
+                    group.root().note(result);
+                }
+            }
+        }
         group.root().note("OK");
     }
 }

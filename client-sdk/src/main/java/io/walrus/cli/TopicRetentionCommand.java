@@ -2,7 +2,6 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -42,44 +41,36 @@ final class TopicRetentionCommand implements Runnable {
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         String name = WalrusCommand.topic(spec.commandLine(), topic);
-        Optional<Retention> rule = keep.rule(spec.commandLine());
-        if (asCluster && rule.isPresent()) {
+        boolean isGiven = keep.check(spec);
+        if (asCluster && isGiven) {
             throw new ParameterException(
                     spec.commandLine(), "--as-cluster goes without the --keep options");
         }
-        ServerConnection connection = root.connect(spec.commandLine(), server);
-        boolean isNew = asCluster || rule.isPresent();
-        if (isTrial) {
-            var question = new Command.Excess(name, isNew ? rule : current(connection, name));
-            root.writeLine("would remove " + RetentionText.excess(ask(connection, question)));
-        } else if (isNew) {
-            connection.call(new Command.Keep(name, rule));
-            root.note("OK: " + name + " keeps " + next(rule));
-        } else {
-            show(root, name, ask(connection, new Command.State(name)));
+        var change = new RetentionChange(root, root.connect(spec.commandLine(), server), keep);
+        JsonObject state = change.ask(new Command.State(name));
+        Retention current = RetentionChange.ruleIn(state);
+        if (!isGiven && !asCluster && !isTrial) {
+            show(root, name, state);
+            return;
         }
-    }
-
-    private static String next(Optional<Retention> rule) {
-        return rule.map(
-                        own ->
-                                RetentionText.kept(own)
-                                        + (own.equals(Retention.EVERYTHING)
-                                                ? ""
-                                                : "; " + RetentionText.SOON))
-                .orElse("what the cluster says; " + RetentionText.SOON);
-    }
-
-    private static Optional<Retention> current(ServerConnection connection, String name) {
-        return rule(ask(connection, new Command.State(name)));
-    }
-
-    private static Optional<Retention> rule(JsonObject state) {
-        return Retention.parse(state.getString("retention", Retention.EVERYTHING.word()));
-    }
-
-    private static JsonObject ask(ServerConnection connection, Command question) {
-        return StateTable.parse((Reply.Json) connection.call(question));
+        Optional<Retention> own =
+                asCluster
+                        ? Optional.empty()
+                        : Optional.of(isGiven ? keep.rule(spec.commandLine(), current) : current);
+        if (isTrial) {
+            root.writeLine(
+                    "would remove "
+                            + RetentionText.excess(change.ask(new Command.Excess(name, own))));
+            return;
+        }
+        Retention rule = own.orElseGet(change::clusterRule);
+        if (asCluster && current.unread() && !rule.unread() && !rule.equals(Retention.EVERYTHING)) {
+            root.note(
+                    "warning: the cluster's rule has no --keep-unread, so unread entries of "
+                            + name
+                            + " will no longer be protected");
+        }
+        root.note("OK: " + change.apply(name, own, rule));
     }
 
     private static void show(WalrusCommand root, String name, JsonObject state) {
@@ -88,7 +79,7 @@ final class TopicRetentionCommand implements Runnable {
                 "%s keeps %s (%s)"
                         .formatted(
                                 name,
-                                RetentionText.kept(rule(state).orElse(Retention.EVERYTHING)),
+                                RetentionText.kept(RetentionChange.ruleIn(state)),
                                 by.equals("topic") ? "its own rule" : "the cluster's rule"));
     }
 }

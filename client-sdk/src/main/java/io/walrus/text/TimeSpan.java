@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -61,6 +62,23 @@ public final class TimeSpan {
             at = part.end();
         }
         return at == 0 || at < text.length() ? Optional.empty() : Optional.of(sum);
+    }
+
+    /** Writes a length of time in the form {@code 1h30m}, to the millisecond. */
+    public static String text(Duration span) {
+        var parts = new StringJoiner("").setEmptyValue("0s");
+        add(parts, span.toDays(), "d");
+        add(parts, span.toHoursPart(), "h");
+        add(parts, span.toMinutesPart(), "m");
+        add(parts, span.toSecondsPart(), "s");
+        add(parts, span.toMillisPart(), "ms");
+        return parts.toString();
+    }
+
+    private static void add(StringJoiner parts, long amount, String unit) {
+        if (amount > 0) {
+            parts.add(amount + unit);
+        }
     }
 
     private static Duration fraction(String digits, ChronoUnit unit) {

@@ -36,4 +36,22 @@ class ClusterHealthStallTest extends CliAtServer {
                 .contains("2 more segments are stalled");
         assertThat(run.exitCode()).isOne();
     }
+
+    @Test
+    void wrongClockIsAWarning() {
+        useServer(
+                request ->
+                        new Reply.Json(
+                                request instanceof Command.Metrics
+                                        ? METRICS.formatted(server.address())
+                                                .replace(
+                                                        "\"stalled\"",
+                                                        "\"clock_warning\":\"its clock is 8d behind\",\"other\"")
+                                        : "[]"));
+
+        assertThat(run("cluster", "health").out())
+                .contains("Healthy: ", "; node 1: its clock is 8d behind.");
+        assertThat(run("cluster", "health", "-o", "json").out())
+                .contains("\"warnings\":[\"node 1: its clock is 8d behind\"]");
+    }
 }

@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Saying how much of a topic is kept, and seeing what that removes. */
 class RetentionCommandsTest extends CliAtServer {
@@ -16,9 +21,103 @@ class RetentionCommandsTest extends CliAtServer {
             """
             {"segments":3,"entries":3000000,"bytes":3221225472,"first_segment":4,"has_own_rule":%s}""";
 
+    private static final String NOTHING = "{\"segments\":0,\"entries\":0,\"bytes\":0}";
+
+    /** A server with the topic {@code orders}, where the topic and the cluster have that rule. */
+    private void useServerWith(String rule, String excess) {
+        useServer(
+                request -> {
+                    if (request instanceof Command.State || request instanceof Command.Metrics) {
+                        return new Reply.Json("{\"retention\":\"" + rule + "\"}");
+                    }
+                    if (request instanceof Command.Topics) {
+                        return new Reply.Json("[\"orders\"]");
+                    }
+                    return request instanceof Command.Excess
+                            ? new Reply.Json(excess)
+                            : new Reply.Ok();
+                });
+    }
+
+    /** The rules that the server was told to set. */
+    private List<String> rulesSet() {
+        return server.received().stream()
+                .flatMap(
+                        request -> {
+                            if (request instanceof Command.Keep keep) {
+                                return Stream.of(
+                                        keep.rule()
+                                                .map(Retention::word)
+                                                .orElse(Retention.AS_CLUSTER));
+                            }
+                            return request instanceof Command.KeepAll all
+                                    ? Stream.of(all.rule().word())
+                                    : Stream.empty();
+                        })
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic retention orders", "topic create orders", "cluster retention"})
+    void guardForUnreadEntriesStaysUntilItIsTurnedOff(String command) {
+        useServerWith("entries=100,unread", NOTHING);
+
+        assertThat(run((command + " --keep-entries 200").split(" ")).err())
+                .contains("200 entries, and all unread entries");
+        run((command + " --keep-entries 200 --no-keep-unread").split(" "));
+        run((command + " --no-keep-unread").split(" "));
+
+        assertThat(rulesSet()).containsExactly("entries=200,unread", "entries=200", "entries=100");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic retention orders", "topic create orders", "cluster retention"})
+    void terminalAsksBeforeEntriesAreRemoved(String command) {
+        useServerWith("everything", EXCESS.formatted("false"));
+
+        CliRun refused = atTerminal("\n", command + " --keep-age 7d");
+        assertThat(refused.err().replace(",", ""))
+                .contains("permanently removes", "3000000", "[y/N]");
+        assertThat(refused.exitCode()).isOne();
+        assertThat(rulesSet()).isEmpty();
+
+        assertThat(atTerminal("y\n", command + " --keep-age 7d").exitCode()).isZero();
+        assertThat(atTerminal("", command + " --keep-age 7d --yes").err()).doesNotContain("[y/N]");
+        assertThat(run((command + " --keep-age 7d").split(" ")).err()).doesNotContain("[y/N]");
+        assertThat(rulesSet()).hasSize(3);
+    }
+
+    private CliRun atTerminal(String typed, String command) {
+        return new CliRun()
+                .atTerminal(Path.of("never-written"))
+                .input(typed)
+                .run((command + " --addr " + server.address()).split(" "));
+    }
+
+    @Test
+    void ageWithoutAUnitIsSecondsAndGetsAWarning() {
+        useServerWith("everything", NOTHING);
+
+        assertThat(atTerminal("", "topic retention orders --keep-age 7").err())
+                .startsWith("warning: --keep-age 7 has no unit and is read as seconds.");
+        assertThat(run("topic", "retention", "orders", "--keep-age", "7s").err())
+                .doesNotContain("warning");
+        assertThat(rulesSet()).containsExactly("age=7000", "age=7000");
+    }
+
+    @Test
+    void confirmationSaysThatOneLargeSegmentStays() {
+        useServerWith(
+                "everything", "{\"segments\":0,\"kept_entries\":5000,\"kept_bytes\":1048576}");
+
+        assertThat(run("topic", "retention", "orders", "--keep-entries", "100").err())
+                .startsWith(
+                        "OK: orders keeps 100 entries. Nothing is removed now. 5,000 entries (1 MiB) remain");
+    }
+
     @Test
     void topicGetsARuleInUnitsThatPeopleType() {
-        useServer(request -> new Reply.Ok());
+        useServerWith("everything", EXCESS.formatted("false"));
 
         CliRun run =
                 run(
@@ -33,10 +132,9 @@ class RetentionCommandsTest extends CliAtServer {
 
         assertThat(run.err())
                 .isEqualTo(
-                        "OK: orders keeps 7d or 10 GiB at most, and what a cursor has still to read;"
-                                + " what is beyond that is removed within a minute\n");
+                        "OK: orders keeps 7d or 10 GiB, and all unread entries. Removing 3 segments with 3,000,000 entries, 3 GiB on each replica.\n");
         assertThat(server.received())
-                .containsExactly(
+                .endsWith(
                         new Command.Keep(
                                 "orders",
                                 Optional.of(new Retention(604_800_000, 10L << 30, 0, true))));
@@ -44,16 +142,13 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void topicGoesBackToTheRuleOfTheClusterOrKeepsEverything() {
-        useServer(request -> new Reply.Ok());
+        useServerWith("age=5,unread", NOTHING);
 
         run("topic", "retention", "orders", "--as-cluster");
         assertThat(run("topic", "retention", "orders", "--keep-everything").err())
                 .isEqualTo("OK: orders keeps everything\n");
 
-        assertThat(server.received())
-                .containsExactly(
-                        new Command.Keep("orders", Optional.empty()),
-                        new Command.Keep("orders", Optional.of(Retention.EVERYTHING)));
+        assertThat(rulesSet()).containsExactly("as-cluster", "everything");
     }
 
     @Test
@@ -65,7 +160,9 @@ class RetentionCommandsTest extends CliAtServer {
                         "would remove 3 segments with 3,000,000 entries, 3 GiB on each replica\n");
 
         assertThat(server.received())
-                .containsExactly(new Command.Excess("orders", Optional.of(WEEK)));
+                .containsExactly(
+                        new Command.State("orders"),
+                        new Command.Excess("orders", Optional.of(WEEK)));
     }
 
     @Test
@@ -76,9 +173,9 @@ class RetentionCommandsTest extends CliAtServer {
                                 "{\"retention\":\"age=5400000\",\"retention_of\":\"topic\"}"));
 
         assertThat(run("topic", "retention", "orders").out())
-                .isEqualTo("orders keeps 1h30m at most (its own rule)\n");
+                .isEqualTo("orders keeps 1h30m (its own rule)\n");
         assertThat(run("cluster", "retention").out())
-                .isEqualTo("topics without a rule of their own keep 1h30m at most\n");
+                .isEqualTo("topics without a rule of their own keep 1h30m\n");
     }
 
     @Test
@@ -87,6 +184,9 @@ class RetentionCommandsTest extends CliAtServer {
                 request -> {
                     if (request instanceof Command.Topics) {
                         return new Reply.Json("[\"clicks\",\"own\"]");
+                    }
+                    if (request instanceof Command.Metrics) {
+                        return new Reply.Json("{}");
                     }
                     return request instanceof Command.Excess asked
                             ? new Reply.Json(EXCESS.formatted(asked.topic().equals("own")))
@@ -120,12 +220,12 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void createSetsTheRuleOfEachNewTopic() {
-        useServer(request -> new Reply.Ok());
+        useServerWith("everything", NOTHING);
 
         assertThat(run("topic", "create", "a", "--keep-entries", "1000").err()).isEqualTo("OK\n");
 
         assertThat(server.received())
-                .containsExactly(
+                .containsSubsequence(
                         new Command.Register("a"),
                         new Command.Keep("a", Optional.of(new Retention(0, 0, 1_000, false))));
     }

@@ -18,6 +18,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -273,7 +274,21 @@ final class RaftMembershipChanges implements MembershipChanges {
 
     /** The cluster itself looks once more whether anything is here alone: we may be behind it. */
     private CompletionStage<Outcome> leaveOnce(boolean force) {
-        return force ? metadata.leave(nodeId) : metadata.retire(nodeId);
+        CompletionStage<Void> prepared =
+                leadsLostSegment()
+                        ? FeatureLevel.use(metadata, FeatureLevel.SIZES)
+                        : CompletableFuture.completedStage(null);
+        return prepared.thenCompose(
+                done -> force ? metadata.leave(nodeId) : metadata.retire(nodeId));
+    }
+
+    /** Whether an earlier store of this node was lost with a segment that it had not sealed. */
+    private boolean leadsLostSegment() {
+        ClusterMetadata view = metadata.view();
+        return view.topics().values().stream()
+                .flatMap(topic -> topic.segments().stream())
+                .anyMatch(
+                        segment -> segment.leaderNode() == nodeId && segment.isLostUnsealed(view));
     }
 
     /** The members change one at a time: another change may be under way. */

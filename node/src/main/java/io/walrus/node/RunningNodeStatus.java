@@ -29,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
@@ -122,6 +123,16 @@ final class RunningNodeStatus implements NodeStatus {
     @Override
     public List<Stalls.Stall> stalls() {
         return wiring.dataPlane().map(DataPlane::stalls).orElse(List.of());
+    }
+
+    @Override
+    public Map<String, Object> conditions() {
+        return wiring.dataPlane().map(plane -> plane.survey().report()).orElse(Map.of());
+    }
+
+    @Override
+    public long clockSkewMillis() {
+        return wiring.dataPlane().map(plane -> plane.survey().clock().skewMillis()).orElse(0L);
     }
 
     @Override

@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node that goes on purpose: nobody waits for a lease to run out. */
 class LeadershipTransferTest {
@@ -247,6 +249,30 @@ class LeadershipTransferTest {
                                             .containsExactlyInAnyOrder(other, other % 3 + 1));
             try (RawClient client = three.connect(other)) {
                 assertThat(client.ask("PUT events b")).isEqualTo("OK");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"force", "safe"})
+    void nodeLeavesAlthoughItsEarlierDirectoryWasLostWithAnOpenSegment(String mode) {
+        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.replicas = 1)) {
+            String topic = "events-0";
+            try (RawClient one = three.connect(1)) {
+                for (int i = 1;
+                        !one.ask("REGISTER " + topic).equals("OK") || leaderOf(one, topic) != 3;
+                        i++) {
+                    topic = "events-" + i;
+                }
+                assertThat(one.ask("PUT " + topic + " lost")).isEqualTo("OK");
+            }
+            three.wipe(3);
+            three.startAgain(3);
+            String state = "STATE " + topic;
+
+            try (RawClient left = three.connect(3)) {
+                await().until(() -> left.ask(state).contains("\"1\":\"sealing\""));
+                assertThat(left.ask("LEAVE " + mode)).isEqualTo("OK");
             }
         }
     }

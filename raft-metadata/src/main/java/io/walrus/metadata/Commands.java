@@ -98,7 +98,10 @@ final class Commands {
         if (command instanceof CompleteSeal complete) {
             return SegmentCommands.completeSeal(state, complete);
         }
-        if (command instanceof Barrier) {
+        if (command instanceof MetadataCommand.SealWithSize sized) {
+            return SegmentCommands.recordSize(apply(state, sized.seal()), sized);
+        }
+        if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);
         }
         throw new IllegalStateException("a command without rules: " + command.getClass());

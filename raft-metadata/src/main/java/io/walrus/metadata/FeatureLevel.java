@@ -1,5 +1,8 @@
 package io.walrus.metadata;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
 /**
  * Which metadata commands a release understands, as one number that grows.
  *
@@ -17,7 +20,8 @@ package io.walrus.metadata;
  * <tr><td>3</td><td>segments with replicas on several nodes</td></tr>
  * <tr><td>4</td><td>topics that keep a part of their segments only; groups, whose state is in a
  * topic that every member can lead: {@link GroupTopic}</td></tr>
- * <tr><td>5</td><td>a store takes back a sealed segment that no member has: {@link MetadataCommand.RestoreSegment}</td></tr>
+ * <tr><td>5</td><td>a store takes back a sealed segment that no member has: {@link
+ * MetadataCommand.RestoreSegment}; seals record sizes and times; a lost segment that was never sealed blocks neither retention nor the departure of its leader</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -36,8 +40,22 @@ public final class FeatureLevel {
     /** Lost segments that are restored from a copy. */
     public static final int RESTORE = 5;
 
+    /** Seals that record a size, and commands that do not wait for the seal of a lost segment. */
+    public static final int SIZES = 5;
+
     /** What this release understands. */
     public static final int NEWEST = 5;
 
     private FeatureLevel() {}
+
+    /**
+     * Asks the cluster to use a level from {@link #SIZES} on, if it does not yet. Completes
+     * normally even if a member is too old for it.
+     */
+    public static CompletionStage<Void> use(MetadataService metadata, int level) {
+        return metadata.view().featureLevel() >= level
+                ? CompletableFuture.completedStage(null)
+                : metadata.propose(new MetadataCommand.UseFeatureLevel(level))
+                        .thenAccept(outcome -> {});
+    }
 }

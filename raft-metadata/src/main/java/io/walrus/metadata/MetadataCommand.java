@@ -68,8 +68,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Forgets a node; refused while it leads a segment that is not sealed. Its sealed segments keep
-     * naming it.
+     * Forgets a node; refused while it leads a segment that is not sealed, unless that is lost and
+     * the cluster uses {@link FeatureLevel#SIZES}. Its segments keep naming it.
      */
     record RemoveNode(int nodeId, String storeId) implements MetadataCommand {
         public RemoveNode {
@@ -461,9 +461,9 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Removes the oldest segments of the topic with that id for good. Refused if one of them is not
-     * sealed, if the topic's rule is another one by now, or if that keeps what is unread and a
-     * named cursor stands in them.
+     * Permanently removes the oldest segments of the topic with that id. Refused if one of them is
+     * not sealed, unless it is lost and the cluster uses {@link FeatureLevel#SIZES}; if the topic's
+     * rule has changed; or if the rule keeps unread entries and a named cursor needs them.
      *
      * @param before the first segment that stays
      * @param rule the rule from which this follows
@@ -483,6 +483,65 @@ public sealed interface MetadataCommand {
         @Override
         public int featureLevel() {
             return FeatureLevel.RETENTION;
+        }
+    }
+
+    /**
+     * Applies a seal and records the size of its segment, so that retention can judge the segment
+     * without reading a replica.
+     *
+     * @param seal a {@link RollOver}, {@link CompleteSeal} or {@link SealReplicated} of {@code
+     *     segment}
+     */
+    record SealWithSize(MetadataCommand seal, SegmentId segment, SegmentSize size)
+            implements MetadataCommand {
+
+        public SealWithSize {
+            Objects.requireNonNull(seal, "seal");
+            Objects.requireNonNull(segment, "segment");
+            Objects.requireNonNull(size, "size");
+            if (!seal.about().equals(Optional.of(segment.topic()))) {
+                throw new IllegalArgumentException(
+                        "expected a seal of " + segment + ", found " + seal);
+            }
+        }
+
+        /** Adds the size to a seal if it is known and the cluster records sizes. */
+        public static MetadataCommand ifPossible(
+                ClusterMetadata view,
+                MetadataCommand seal,
+                SegmentId segment,
+                Optional<SegmentSize> size) {
+            return size.isPresent() && view.featureLevel() >= FeatureLevel.SIZES
+                    ? new SealWithSize(seal, segment, size.get())
+                    : seal;
+        }
+
+        @Override
+        public Optional<String> about() {
+            return seal.about();
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.SIZES;
+        }
+    }
+
+    /** Makes the cluster use a {@link FeatureLevel}, and changes nothing else. */
+    record UseFeatureLevel(int level) implements MetadataCommand {
+
+        public UseFeatureLevel {
+            if (level < FeatureLevel.SIZES || level > FeatureLevel.NEWEST) {
+                throw new IllegalArgumentException(
+                        "expected a feature level from %d to %d, found %d"
+                                .formatted(FeatureLevel.SIZES, FeatureLevel.NEWEST, level));
+            }
+        }
+
+        @Override
+        public int featureLevel() {
+            return level;
         }
     }
 

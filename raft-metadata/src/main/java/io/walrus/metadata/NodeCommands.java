@@ -108,7 +108,7 @@ final class NodeCommands {
                 state,
                 command.nodeId(),
                 command.storeId(),
-                segment -> segment.state() != SegmentState.SEALED);
+                segment -> segment.state() != SegmentState.SEALED && !segment.mayBeGivenUp(state));
     }
 
     static Transition retire(ClusterMetadata state, RetireNode command) {

@@ -53,6 +53,7 @@ final class RetentionCommands {
                 topic.segments().stream()
                         .filter(segment -> segment.number() < command.before())
                         .filter(segment -> segment.state() != SegmentState.SEALED)
+                        .filter(segment -> !segment.mayBeGivenUp(state))
                         .findFirst();
         if (unsealed.isPresent()) {
             return Commands.refused(
@@ -69,6 +70,9 @@ final class RetentionCommands {
                         RefusalCode.CURSOR_BEHIND,
                         "every cursor at segment " + command.before() + " or later",
                         reader.get())
-                : Commands.changed(state.withTopic(topic.beginningAt(command.before())));
+                : Commands.changed(
+                        state.withTopic(
+                                SegmentCommands.givenUp(topic, command.before())
+                                        .beginningAt(command.before())));
     }
 }

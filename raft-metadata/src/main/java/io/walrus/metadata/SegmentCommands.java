@@ -277,6 +277,41 @@ final class SegmentCommands {
                                         state.node(gone.node())));
     }
 
+    /** A repeated seal leaves the size that the first one recorded. */
+    static Transition recordSize(Transition sealed, MetadataCommand.SealWithSize command) {
+        ClusterMetadata state = sealed.next();
+        Optional<SegmentMetadata> unmeasured =
+                state.segment(command.segment())
+                        .filter(segment -> segment.size().isEmpty())
+                        .filter(
+                                segment ->
+                                        segment.count()
+                                                .equals(OptionalLong.of(command.size().entries())));
+        if (!sealed.outcome().isApplied() || unmeasured.isEmpty()) {
+            return sealed;
+        }
+        TopicMetadata topic = state.topics().get(command.segment().topic());
+        return Commands.changed(
+                state.withTopic(
+                        replaced(
+                                topic, unmeasured.get().withSize(command.size()), topic.cursor())));
+    }
+
+    /**
+     * Counts the unsealed segments before that one as empty, so that later segments get their base
+     * offsets. The caller removes them.
+     */
+    static TopicMetadata givenUp(TopicMetadata topic, int before) {
+        TopicMetadata counted = topic;
+        for (int number = topic.firstSegment().number(); number < before; number++) {
+            SegmentMetadata segment = counted.segment(number).orElseThrow();
+            if (segment.state() != SegmentState.SEALED) {
+                counted = replaced(counted, segment.sealed(0, List.of()), topic.cursor());
+            }
+        }
+        return counted;
+    }
+
     static Transition restore(ClusterMetadata state, MetadataCommand.RestoreSegment command) {
         return changeReplica(
                 state,

@@ -23,6 +23,8 @@ import java.util.stream.IntStream;
  * @param count exact number of entries; present if and only if sealed
  * @param stores the store of each replica, in the same order; empty if only the leader's store has
  *     the entries
+ * @param size what was recorded with the seal; empty before that, and if the cluster or the sealing
+ *     node could not record it
  */
 public record SegmentMetadata(
         int number,
@@ -34,9 +36,11 @@ public record SegmentMetadata(
         long leaderBoot,
         List<Integer> replicas,
         OptionalLong count,
-        List<String> stores) {
+        List<String> stores,
+        Optional<SegmentSize> size) {
 
     public SegmentMetadata {
+        Objects.requireNonNull(size, "size");
         Objects.requireNonNull(baseOffset, "baseOffset");
         Objects.requireNonNull(leaderStore, "leaderStore");
         replicas = List.copyOf(replicas);
@@ -49,6 +53,32 @@ public record SegmentMetadata(
             throw new IllegalArgumentException(
                     "exactly the sealed segments have a count, found " + state + " with " + count);
         }
+    }
+
+    /** A segment without a recorded size. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                Optional.empty());
     }
 
     /** A segment that only the leader's store has. */
@@ -145,6 +175,16 @@ public record SegmentMetadata(
                         .anyMatch(node -> !holders.contains(node) && view.node(node).isPresent());
     }
 
+    /** Whether it is lost without a count, so that it would never be sealed. */
+    public boolean isLostUnsealed(ClusterMetadata view) {
+        return state == SegmentState.SEALING && isLost(view);
+    }
+
+    /** Members of earlier releases would wait for its seal, and must not come to another result. */
+    boolean mayBeGivenUp(ClusterMetadata view) {
+        return view.featureLevel() >= FeatureLevel.SIZES && isLostUnsealed(view);
+    }
+
     /**
      * Whether these replicas together have every acknowledged entry. The leader's store is enough,
      * because no entry is acknowledged without it.
@@ -219,7 +259,8 @@ public record SegmentMetadata(
                 leaderBoot,
                 holders.stream().map(Replica::node).toList(),
                 count,
-                holders.stream().map(Replica::storeId).toList());
+                holders.stream().map(Replica::storeId).toList(),
+                size);
     }
 
     /** Its replicas with their stores. */
@@ -242,6 +283,22 @@ public record SegmentMetadata(
                 leaderBoot,
                 replicas,
                 count,
-                stores);
+                stores,
+                size);
+    }
+
+    SegmentMetadata withSize(SegmentSize measured) {
+        return new SegmentMetadata(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                Optional.of(measured));
     }
 }

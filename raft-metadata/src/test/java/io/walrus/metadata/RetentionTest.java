@@ -190,4 +190,25 @@ final class RetentionTest {
         assertThat(state.featureLevel()).isEqualTo(FeatureLevel.RETENTION);
         assertThat(codec.decodeState(codec.encodeState(state))).isEqualTo(state);
     }
+
+    @Test
+    void lostSegmentIsRemovedOnlyOnceEveryMemberWouldAgree() {
+        apply(
+                new MetadataCommand.BeginSeal(
+                        new SegmentId("logs", 5),
+                        topic().epoch(),
+                        Optional.of(Placement.single(1))));
+        set(A_DAY);
+        ClusterMetadata sealing = state;
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SIZES));
+        assertRefused(remove(6, A_DAY), RefusalCode.WRONG_STATE);
+
+        state = sealing;
+        apply(new RegisterNode(new NodeMetadata(1, "h:1", "h", 8080, "new", 1), "s1"));
+        assertRefused(remove(6, A_DAY), RefusalCode.WRONG_STATE);
+
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SIZES));
+        assertThat(remove(6, A_DAY).isApplied()).isTrue();
+        assertThat(topic().firstSegment().baseOffset()).hasValue(40);
+    }
 }

@@ -70,7 +70,7 @@ final class ModuleMap {
             node.doctor             : node.observe text wal
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node                    : node.task node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
+            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
             node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client

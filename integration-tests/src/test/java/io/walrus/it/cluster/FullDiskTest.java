@@ -114,6 +114,30 @@ class FullDiskTest {
         }
     }
 
+    @Test
+    void retentionRescuesADiskThatOneOpenSegmentHasFilled() throws IOException {
+        requireDisks();
+        try (LoopDisk disk = LoopDisk.of("ext4", dir, 96);
+                FaultyCluster cluster = FaultyCluster.start(1, dir, Map.of(), Map.of(FULL, disk))) {
+            untilOk(cluster, FULL, "REGISTER bulk");
+            await().pollInterval(Duration.ofMillis(1))
+                    .atMost(WAIT)
+                    .until(
+                            () ->
+                                    putMany(cluster, "bulk").stream()
+                                            .allMatch(reply -> reply.startsWith(STORAGE_FULL)));
+            assertThat(cluster.ask(FULL, "STATE bulk")).contains("\"current_segment\":1,");
+
+            untilOk(cluster, FULL, "KEEP bulk bytes=" + (20 << 20));
+
+            await().atMost(WAIT)
+                    .until(() -> Files.getFileStore(disk.dir()).getUsableSpace() > 40 << 20);
+            untilOk(cluster, FULL, "PUT bulk " + BULK);
+            assertThat(logOf(FULL)).contains("A disk is full");
+            cluster.passed();
+        }
+    }
+
     private static void requireDisks() throws IOException {
         List<String> missing = LoopDisk.missing("mkfs.ext4", "losetup");
         if (!missing.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ReadRule;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.protocol.SessionlessRequests;
@@ -166,6 +167,10 @@ final class Node {
     }
 
     void serve(Command command, boolean isPeer, Consumer<Reply> answer) {
+        if (command instanceof Command.Metrics) {
+            answer.accept(new Reply.Json(new JsonObject(plane().survey().report()).encode()));
+            return;
+        }
         long number = requests++;
         unanswered.put(number, new Unanswered(command, cluster.time.millis()));
         SessionlessRequests.dispatch(

@@ -7,16 +7,12 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ReplicaPlacement;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.wal.Backend;
-import io.walrus.wal.FsyncPolicy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,20 +26,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Simulated clusters under chosen faults, most of them beyond what random runs may do. */
 final class ScriptedFaultsTest {
 
-    private static final String TOPIC = "orders";
+    private static final String TOPIC = Script.TOPIC;
     private static final List<String> ENTRIES = List.of("first", "second", "third");
 
     private final List<String> trace = new ArrayList<>();
     private final Timeline time = new Timeline(1, Optional.of(trace::add));
 
     private void run(int nodes, Consumer<Script> steps) {
-        ProductionLog.diverted(
-                () -> {
-                    ProductionLog.follow(time);
-                    steps.accept(new Script(nodes));
-                    return nodes;
-                });
-        assertThat(time.failures()).isEmpty();
+        Script.run(time, nodes, steps);
     }
 
     @Test
@@ -293,77 +283,5 @@ final class ScriptedFaultsTest {
                                 machine.disk().flipBit(file, 8L * at);
                             }
                         });
-    }
-
-    /** A cluster with one topic. */
-    private final class Script {
-        private final Cluster cluster;
-        private final Clients clients;
-
-        Script(int nodes) {
-            cluster =
-                    new Cluster(
-                            time,
-                            new Setup(
-                                    nodes,
-                                    FsyncPolicy.each(),
-                                    Backend.MAPPED,
-                                    1_000,
-                                    Setup.Risk.ONE_BAD_DISK));
-            clients = new Clients(cluster);
-            cluster.start();
-            new Convergence(cluster).await();
-            clients.insist(new Command.Register(TOPIC));
-            time.runFor(200);
-        }
-
-        void append(List<String> entries) {
-            for (String entry : entries) {
-                Reply reply =
-                        clients.await(
-                                clients.connect(replicas().get(0))
-                                        .send(new Command.Append(TOPIC, Buffer.buffer(entry))));
-                assertThat(reply).isInstanceOf(Reply.Place.class);
-            }
-            time.runFor(100);
-        }
-
-        List<String> read(Machine through) {
-            return new TopicClients(clients, TOPIC)
-                    .readAll(through).stream().map(entry -> entry.value()).toList();
-        }
-
-        /** Of the open segment, its leader first. */
-        List<Machine> replicas() {
-            return cluster
-                    .consensus
-                    .state()
-                    .topic(TOPIC)
-                    .orElseThrow()
-                    .lastSegment()
-                    .replicas()
-                    .stream()
-                    .map(cluster::machine)
-                    .toList();
-        }
-
-        SegmentMetadata segment(int number) {
-            return cluster.consensus.state().segment(new SegmentId(TOPIC, number)).orElseThrow();
-        }
-
-        List<Stalls.Stall> stalls() {
-            return cluster.serving().stream()
-                    .flatMap(node -> node.plane().stalls().stream())
-                    .toList();
-        }
-
-        void expel(Machine machine) {
-            String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
-            cluster.consensus
-                    .leader()
-                    .orElseThrow()
-                    .propose(new MetadataCommand.ExpelNode(machine.id, store));
-            time.runFor(100);
-        }
     }
 }

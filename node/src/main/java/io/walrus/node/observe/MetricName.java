@@ -157,6 +157,11 @@ enum MetricName {
             Type.GAUGE,
             "",
             "Seals, copies and rollovers on this node that have made no progress for 10 seconds"),
+    CLOCK_SKEW(
+            "clock.skew",
+            Type.GAUGE,
+            "seconds",
+            "How far the clock of this node is ahead of the other nodes; negative if it is behind"),
     REPLICATION_FACTOR(
             "replication.factor",
             Type.GAUGE,

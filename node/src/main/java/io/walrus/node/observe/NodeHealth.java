@@ -57,7 +57,9 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
                                         + (all - live == 1 ? " nodes is away" : " nodes are away"),
                         topics,
                         topics == 1 ? "topic" : "topics",
-                        replicas(node.replicaCounts()) + disk(node));
+                        replicas(node.replicaCounts())
+                                + disk(node)
+                                + node.clockWarning().map(warning -> "; " + warning).orElse(""));
     }
 
     /** Likewise, as long as there is space. */

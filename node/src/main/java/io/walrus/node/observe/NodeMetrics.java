@@ -124,6 +124,7 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.MISSING_REPLICAS, node -> node.replicaCounts().replicas());
         gauge(MetricName.LOST_SEGMENTS, node -> node.replicaCounts().lost());
         gauge(MetricName.STALLED_SEGMENTS, node -> node.stalls().size());
+        gauge(MetricName.CLOCK_SKEW, node -> node.clockSkewMillis() / 1_000.0);
         gauge(MetricName.COPIED_SEGMENTS, node -> node.copying().size());
         gauge(
                 MetricName.ENTRIES_TO_COPY,

@@ -142,7 +142,7 @@ public final class NodeReports {
         metrics.set("replicas", replicas.summary());
         metrics.set("stalled", replicas.stalled());
         metrics.put("retention", view.get().retention().word());
-        replicas.diskForecast().ifPresent(sentence -> metrics.put("disk_forecast", sentence));
+        replicas.addConditions(metrics);
         return text(metrics);
     }
 

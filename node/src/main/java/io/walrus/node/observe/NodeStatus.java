@@ -7,11 +7,15 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
+import io.walrus.text.TimeSpan;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
@@ -74,6 +78,32 @@ public interface NodeStatus {
 
     /** The memory budget. */
     NodeMemory memory();
+
+    /**
+     * The keys of METRICS that other nodes read: this node's clocks, and whether its disk is full.
+     */
+    default Map<String, Object> conditions() {
+        return Map.of();
+    }
+
+    /** How far this node's clock is ahead of the other nodes' clocks; negative if it is behind. */
+    default long clockSkewMillis() {
+        return 0;
+    }
+
+    /** A sentence about this node's clock; empty if it agrees with the other nodes. */
+    default Optional<String> clockWarning() {
+        long skew = clockSkewMillis();
+        if (Math.abs(skew) <= ClusterClock.TOLERANCE_MILLIS) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "its clock is %s %s the other nodes, so check its time synchronization"
+                        .formatted(
+                                TimeSpan.text(
+                                        Duration.ofSeconds(Math.round(Math.abs(skew) / 1_000.0))),
+                                skew > 0 ? "ahead of" : "behind"));
+    }
 
     /** Connections of the client port. */
     ConnectionCounts clientConnections();

@@ -9,7 +9,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.task.Stalls;
 import java.util.List;
-import java.util.Optional;
 
 /** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
 public final class ReplicaReports {
@@ -68,9 +67,12 @@ public final class ReplicaReports {
         return stalled;
     }
 
-    /** When this node's disk will be full, for METRICS; empty if that is far away. */
-    Optional<String> diskForecast() {
-        return status.diskForecast();
+    /** Adds the state of this node's disk and clock to METRICS. */
+    void addConditions(ObjectNode metrics) {
+        status.diskForecast().ifPresent(sentence -> metrics.put("disk_forecast", sentence));
+        status.conditions().forEach(metrics::putPOJO);
+        metrics.put("clock_skew_millis", status.clockSkewMillis());
+        status.clockWarning().ifPresent(sentence -> metrics.put("clock_warning", sentence));
     }
 
     private static ObjectNode copy(SegmentCopy copy) {

@@ -98,6 +98,11 @@ public final class PeerLinks {
         return first.future();
     }
 
+    /** Asks a node for its METRICS; always completes. */
+    public Future<Reply> metrics(NodeMetadata node) {
+        return pool.forRequests(node, "").send(new Command.Metrics()).otherwise(PeerLinks::failed);
+    }
+
     /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */
     public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
         return pool.waitAt(node, wait);

@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Stalls;
@@ -45,6 +46,7 @@ final class RecoveryRun {
 
     private final MetadataService metadata;
     private final ReplicaLinks links;
+    private final SegmentStore store;
     private final Supplier<Set<Integer>> liveNodes;
     private final TopicMetadata topic;
     private final SegmentMetadata segment;
@@ -58,12 +60,14 @@ final class RecoveryRun {
     RecoveryRun(
             MetadataService metadata,
             ReplicaLinks links,
+            SegmentStore store,
             Supplier<Set<Integer>> liveNodes,
             TopicMetadata topic,
             SegmentMetadata segment,
             Stalls.Work work) {
         this.metadata = metadata;
         this.links = links;
+        this.store = store;
         this.liveNodes = liveNodes;
         this.topic = topic;
         this.segment = segment;
@@ -181,7 +185,7 @@ final class RecoveryRun {
     }
 
     private CompletionStage<Outcome> propose(SegmentRecovery found, List<Replica> holders) {
-        return metadata.propose(
+        var seal =
                 new MetadataCommand.SealReplicated(
                         stored.id(),
                         segment.epoch(),
@@ -189,7 +193,13 @@ final class RecoveryRun {
                         found.count(),
                         found.cursor().within(segment.number(), found.count()),
                         next(),
-                        holders));
+                        holders);
+        return store.size(stored, found.count())
+                .thenCompose(
+                        size ->
+                                metadata.propose(
+                                        MetadataCommand.SealWithSize.ifPossible(
+                                                metadata.view(), seal, stored.id(), size)));
     }
 
     /** Needed only where nobody leads the topic. */

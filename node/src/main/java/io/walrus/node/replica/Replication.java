@@ -222,7 +222,7 @@ public final class Replication implements Replicas {
                                         .filter(this::recovers)
                                         .isPresent();
         Stalls.Work work = stored.track(stalls, Stalls.Kind.SEAL, isNeeded);
-        new RecoveryRun(metadata, links, liveNodes, topic, segment, work)
+        new RecoveryRun(metadata, links, store, liveNodes, topic, segment, work)
                 .begin()
                 .whenComplete(
                         (outcome, failure) -> {

@@ -1,6 +1,7 @@
 package io.walrus.node.retention;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataService;
@@ -11,74 +12,106 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
-import io.walrus.node.storage.SegmentSize;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongSupplier;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Applies the rules of the topics that this node leads, one topic after the other. Time stays here:
- * the cluster agrees to the conclusion only. Any thread; nothing blocks.
+ * Applies the rules of the topics that this node leads, one topic after the other. Any thread;
+ * nothing blocks.
  */
 public final class RetentionMonitor {
 
     private static final System.Logger LOG = System.getLogger(RetentionMonitor.class.getName());
+
+    /** How long a disk must stay full before an oversized segment is removed to free it. */
+    private static final long RESCUE_DELAY_MILLIS = 3_000;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final TopicSizes sizes;
     private final Readers readers;
     private final Rollover rollover;
-    private final LongSupplier clockMillis;
+    private final NodeSurvey survey;
+    private final FutureDates futureDates;
+    private final Scheduler scheduler;
+
+    /**
+     * For each segment that is to be removed because of a full disk, the earliest time to do it.
+     */
+    private final Map<StoredSegment, Long> rescues = new ConcurrentHashMap<>();
+
     private final SerialTask rounds = new SerialTask(this::applyNext);
 
     /** The topics that the current pass has not reached yet; used by one round at a time. */
     private Iterator<TopicMetadata> due = Collections.emptyIterator();
 
-    /**
-     * @param clockMillis milliseconds since 1970
-     */
     public RetentionMonitor(
             LeaseHolder self,
             MetadataService metadata,
             TopicSizes sizes,
             Readers readers,
             Rollover rollover,
-            LongSupplier clockMillis) {
+            NodeSurvey survey,
+            Scheduler scheduler) {
+        this.scheduler = scheduler;
         this.self = self;
         this.metadata = metadata;
         this.sizes = sizes;
         this.readers = readers;
         this.rollover = rollover;
-        this.clockMillis = clockMillis;
+        this.survey = survey;
+        this.futureDates = new FutureDates(survey.clock());
     }
 
-    /** What that rule would do to a topic that this node leads. */
-    public CompletionStage<RetentionPlan> plan(TopicMetadata topic, RetentionRule rule) {
+    /**
+     * Returns what a rule would remove from a topic that this node leads, if nothing were added.
+     */
+    public CompletionStage<RetentionPlan> preview(TopicMetadata topic, RetentionRule rule) {
+        return facts(topic, rule).thenApply(RetentionPlan::preview);
+    }
+
+    private CompletionStage<RetentionPlan.Facts> facts(TopicMetadata topic, RetentionRule rule) {
         CompletionStage<Map<String, CursorPosition>> positions =
                 rule.unread()
                         ? readers.positions(topic)
                         : CompletableFuture.completedStage(Map.of());
         return sizes.of(topic)
-                .thenCombine(positions, (known, all) -> plan(topic, rule, known, all));
-    }
-
-    private RetentionPlan plan(
-            TopicMetadata topic,
-            RetentionRule rule,
-            Map<Integer, SegmentSize> known,
-            Map<String, CursorPosition> positions) {
-        return RetentionPlan.of(topic, rule, known, positions.values(), clockMillis.getAsLong());
+                .thenCombine(
+                        positions,
+                        (known, all) ->
+                                new RetentionPlan.Facts(
+                                        metadata.view(),
+                                        topic,
+                                        rule,
+                                        futureDates.corrected(topic, known),
+                                        all.values(),
+                                        survey.fullDisks(),
+                                        survey.knowsTheTime() ? survey.clock().earliestMillis() : 0,
+                                        survey.clock().latestMillis()));
     }
 
     /** Periodically; joins a pass over the topics that is in progress. */
     public void monitor() {
-        rounds.request();
+        futureDates.keepOnly(metadata.view());
+        rescues.keySet()
+                .removeIf(
+                        segment ->
+                                survey.fullDisks().isEmpty()
+                                        || segment.isRemovedIn(metadata.view()));
+        survey.refresh().whenComplete((checked, failure) -> rounds.request());
+    }
+
+    /** Call it often; it asks other nodes only while something about them is unknown or urgent. */
+    public void tick() {
+        survey.tick();
     }
 
     /** The state of a group is kept by its coordinator. */
@@ -105,8 +138,8 @@ public final class RetentionMonitor {
     private CompletionStage<Void> apply(TopicMetadata topic) {
         RetentionRule rule = metadata.view().retentionOf(topic);
         return CompletableFuture.completedStage(rule)
-                .thenCompose(now -> plan(topic, now))
-                .thenCompose(plan -> apply(topic, rule, plan))
+                .thenCompose(now -> facts(topic, now))
+                .thenCompose(facts -> apply(topic, rule, RetentionPlan.of(facts)))
                 .exceptionally(failure -> tell(topic, Refusals.of(failure).message()));
     }
 
@@ -114,25 +147,53 @@ public final class RetentionMonitor {
             TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
         if (plan.closesOpen()) {
             SegmentMetadata open = topic.lastSegment();
-            rollover.start(StoredSegment.of(topic, open.number()));
+            CompletionStage<Void> sealed = rollover.start(StoredSegment.of(topic, open.number()));
+            if (!survey.fullDisks().isEmpty()) {
+                sealed.thenRun(rounds::request);
+            }
         }
-        return plan.removesAny()
-                ? metadata.propose(
-                                new RemoveSegments(topic.name(), topic.id(), plan.before(), rule))
-                        .thenAccept(outcome -> tell(topic, plan, outcome))
-                : CompletableFuture.completedStage(null);
+        if (!plan.removesAny() || plan.freesFullDisk() && !isRescueDue(topic)) {
+            return CompletableFuture.completedStage(null);
+        }
+        List<SegmentMetadata> removed = topic.segments().subList(0, plan.segments());
+        return removed.stream().allMatch(segment -> segment.count().isPresent())
+                ? remove(topic, rule, plan)
+                : FeatureLevel.use(metadata, FeatureLevel.SIZES)
+                        .thenCompose(tried -> remove(topic, rule, plan));
+    }
+
+    /** Ordinary removals may be freeing the disk at this moment. */
+    private boolean isRescueDue(TopicMetadata topic) {
+        long now = survey.clock().monotonicMillis();
+        Long due =
+                rescues.putIfAbsent(
+                        StoredSegment.of(topic, topic.firstSegment().number()),
+                        now + RESCUE_DELAY_MILLIS);
+        if (due == null) {
+            scheduler.schedule(RESCUE_DELAY_MILLIS, rounds::request);
+        }
+        return due != null && now >= due;
+    }
+
+    private CompletionStage<Void> remove(
+            TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
+        return metadata.propose(new RemoveSegments(topic.name(), topic.id(), plan.before(), rule))
+                .thenAccept(outcome -> tell(topic, plan, outcome));
     }
 
     private void tell(TopicMetadata topic, RetentionPlan plan, Outcome outcome) {
         if (outcome.isApplied()) {
             metadata.view().topic(topic.name()).ifPresent(this::tellMissed);
             LOG.log(
-                    System.Logger.Level.INFO,
-                    "removed {0} segments of {1} with {2} entries, which begins at segment {3} now",
+                    plan.freesFullDisk() ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
+                    "removed {0} segments of {1} with {2} entries, which begins at segment {3} now{4}",
                     plan.segments(),
                     topic.name(),
                     plan.entries(),
-                    plan.before());
+                    plan.before(),
+                    plan.freesFullDisk()
+                            ? ". A disk is full and one segment exceeded the whole limit, so fewer entries remain than the rule allows"
+                            : "");
         } else {
             tell(topic, outcome.toString());
         }

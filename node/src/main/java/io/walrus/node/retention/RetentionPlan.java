@@ -1,27 +1,40 @@
 package io.walrus.node.retention;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.SegmentSize;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a rule removes from a topic at one moment. Pure: a trial and the real thing are the same.
+ * What a rule removes from a topic at one moment. Pure.
  *
  * @param before the first segment that stays
- * @param segments how many go
- * @param entries how many entries go with them
- * @param bytes what one replica of them takes on its disk, as far as that is known
- * @param closesOpen whether the open segment is to be closed, so that it can go in its turn
+ * @param segments how many are removed
+ * @param entries how many entries they hold
+ * @param bytes the disk space that one replica of them takes, as far as it is known
+ * @param keptEntries how many entries stay, as far as it is known
+ * @param keptBytes the disk space that those take
+ * @param closesOpen whether the open segment should be sealed, so that it can be removed later
+ * @param freesFullDisk whether a segment is removed only because a disk is full
  */
 public record RetentionPlan(
-        int before, int segments, long entries, long bytes, boolean closesOpen) {
+        int before,
+        int segments,
+        long entries,
+        long bytes,
+        long keptEntries,
+        long keptBytes,
+        boolean closesOpen,
+        boolean freesFullDisk) {
 
     /**
      * An open segment is closed once it has this part of what is kept: so much more than asked for
@@ -35,52 +48,74 @@ public record RetentionPlan(
     /** A topic that has so many segments, because a reader is slow, gets no small ones. */
     private static final int SEGMENTS_MAX = 64;
 
-    private static final SegmentSize UNKNOWN = new SegmentSize(0, 0, 0, 0);
-
-    /** What the decision is made from. */
-    private record Facts(
-            TopicMetadata topic,
-            RetentionRule rule,
-            Map<Integer, SegmentSize> sizes,
-            Collection<CursorPosition> readers,
-            long nowMillis) {
-
-        SegmentSize size(SegmentMetadata segment) {
-            return sizes.getOrDefault(segment.number(), UNKNOWN);
-        }
-    }
+    /** Removing a smaller segment would not help a full disk. */
+    private static final long RESCUE_BYTES_MIN = 1 << 20;
 
     /**
-     * @param sizes by segment; where one is missing, because its nodes are away, the segment counts
-     *     as empty, and goes only with a later one that is too old
-     * @param readers where all stand that read the topic
-     * @param nowMillis milliseconds since 1970
+     * The inputs of the decision.
+     *
+     * @param sizes by segment. A segment without a size, because its nodes are down or it is lost,
+     *     counts as empty, and expires only when a later one does
+     * @param readers the positions of all readers of the topic
+     * @param fullDisks the nodes whose disks are full
+     * @param earliestMillis the time by which entries expire; 0 if it is not known
+     * @param latestMillis the time with which new entries are dated
      */
-    static RetentionPlan of(
+    record Facts(
+            ClusterMetadata view,
             TopicMetadata topic,
             RetentionRule rule,
             Map<Integer, SegmentSize> sizes,
             Collection<CursorPosition> readers,
-            long nowMillis) {
-        var facts = new Facts(topic, rule, sizes, readers, nowMillis);
-        int before = Math.min(firstWithinLimits(facts), firstUnsealed(topic));
-        if (rule.unread()) {
-            for (CursorPosition reader : readers) {
-                before = Math.min(before, firstNeeded(topic, reader));
-            }
+            Set<Integer> fullDisks,
+            long earliestMillis,
+            long latestMillis) {
+
+        SegmentSize size(SegmentMetadata segment) {
+            return sizes.getOrDefault(segment.number(), SegmentSize.EMPTY);
         }
-        int end = before;
-        List<SegmentMetadata> removed =
-                topic.segments().stream().filter(segment -> segment.number() < end).toList();
-        return new RetentionPlan(
-                Math.max(end, topic.firstSegment().number()),
-                removed.size(),
-                removed.stream().mapToLong(segment -> segment.count().getAsLong()).sum(),
-                removed.stream().mapToLong(segment -> facts.size(segment).bytes()).sum(),
-                closesOpen(facts));
+
+        long count(SegmentMetadata segment) {
+            return segment.count().orElse(size(segment).entries());
+        }
     }
 
-    /** Whether a segment goes. */
+    /** Returns what can be removed at once. */
+    static RetentionPlan of(Facts facts) {
+        return of(facts, false);
+    }
+
+    /** Like {@link #of(Facts)}, but includes the open segment if it is sealed and removed next. */
+    static RetentionPlan preview(Facts facts) {
+        return of(facts, closesOpen(facts));
+    }
+
+    private static RetentionPlan of(Facts facts, boolean includesOpen) {
+        TopicMetadata topic = facts.topic();
+        int limit = firstUnsealed(facts, includesOpen);
+        if (facts.rule().unread()) {
+            for (CursorPosition reader : facts.readers()) {
+                limit = Math.min(limit, firstNeeded(facts, reader, includesOpen));
+            }
+        }
+        int usual = Math.min(limit, firstWithinLimits(facts));
+        int before = Math.max(usual, Math.min(limit, afterOversized(facts)));
+        List<SegmentMetadata> removed =
+                topic.segments().stream().filter(segment -> segment.number() < before).toList();
+        List<SegmentMetadata> kept =
+                topic.segments().subList(removed.size(), topic.segments().size());
+        return new RetentionPlan(
+                Math.max(before, topic.firstSegment().number()),
+                removed.size(),
+                removed.stream().mapToLong(facts::count).sum(),
+                removed.stream().mapToLong(segment -> facts.size(segment).bytes()).sum(),
+                kept.stream().mapToLong(facts::count).sum(),
+                kept.stream().mapToLong(segment -> facts.size(segment).bytes()).sum(),
+                closesOpen(facts),
+                before > usual);
+    }
+
+    /** Whether a segment is removed. */
     public boolean removesAny() {
         return segments > 0;
     }
@@ -89,44 +124,80 @@ public record RetentionPlan(
         TopicMetadata topic = facts.topic();
         if (!facts.rule().isLimited()) {
             boolean isRead = facts.rule().unread() && !facts.readers().isEmpty();
-            return isRead ? topic.lastSegment().number() : topic.firstSegment().number();
+            return isRead ? topic.lastSegment().number() + 1 : topic.firstSegment().number();
         }
-        long entriesBehind = 0;
-        long bytesBehind = 0;
-        for (int at = topic.segments().size() - 1; at >= 0; at--) {
-            SegmentMetadata segment = topic.segments().get(at);
-            SegmentSize size = facts.size(segment);
-            if (isOld(facts, size.newestMillis())
-                    || isOver(entriesBehind, facts.rule().entries())
-                    || isOver(bytesBehind, facts.rule().bytes())) {
+        return Math.max(firstYoung(facts), firstWithinSize(facts));
+    }
+
+    /** A young segment protects all later ones, whose dates may come from a wrong clock. */
+    private static int firstYoung(Facts facts) {
+        int first = facts.topic().firstSegment().number();
+        long age = facts.rule().ageMillis();
+        for (SegmentMetadata segment : facts.topic().segments()) {
+            long newest = facts.size(segment).newestMillis();
+            if (newest > 0) {
+                if (age == 0 || facts.earliestMillis() - newest <= age) {
+                    break;
+                }
+                first = segment.number() + 1;
+            }
+        }
+        return first;
+    }
+
+    private static int firstWithinSize(Facts facts) {
+        List<SegmentMetadata> segments = facts.topic().segments();
+        long newerEntries = 0;
+        long newerBytes = 0;
+        for (int at = segments.size() - 1; at >= 0; at--) {
+            SegmentMetadata segment = segments.get(at);
+            if (reaches(newerEntries, facts.rule().entries())
+                    || reaches(newerBytes, facts.rule().bytes())) {
                 return segment.number() + 1;
             }
-            entriesBehind += segment.count().orElse(size.entries());
-            bytesBehind += size.bytes();
+            newerEntries += facts.count(segment);
+            newerBytes += facts.size(segment).bytes();
         }
-        return topic.firstSegment().number();
+        return facts.topic().firstSegment().number();
     }
 
-    private static boolean isOld(Facts facts, long appendedMillis) {
-        long age = facts.rule().ageMillis();
-        return age > 0 && appendedMillis > 0 && facts.nowMillis() - appendedMillis > age;
+    /**
+     * A segment that is larger than a limit normally waits for enough newer entries. On a full disk
+     * they cannot arrive, so it is removed without them. This applies only to the first segment,
+     * because removing the ones before it may free enough.
+     */
+    private static int afterOversized(Facts facts) {
+        SegmentMetadata first = facts.topic().firstSegment();
+        boolean isOversized =
+                reaches(facts.count(first) - 1, facts.rule().entries())
+                        || reaches(facts.size(first).bytes() - 1, facts.rule().bytes());
+        boolean isOnFullDisk =
+                !Collections.disjoint(facts.fullDisks(), first.holders(facts.view()));
+        return isOversized && isOnFullDisk && facts.size(first).bytes() >= RESCUE_BYTES_MIN
+                ? first.number() + 1
+                : first.number();
     }
 
-    private static boolean isOver(long amount, long limit) {
+    private static boolean reaches(long amount, long limit) {
         return limit > 0 && amount >= limit;
     }
 
-    private static int firstUnsealed(TopicMetadata topic) {
-        return topic.segments().stream()
-                .filter(segment -> segment.state() != SegmentState.SEALED)
+    /** A lost segment will never be sealed, so it does not stop retention. */
+    private static int firstUnsealed(Facts facts, boolean includesOpen) {
+        int last = facts.topic().lastSegment().number();
+        return facts.topic().segments().stream()
+                .filter(segment -> segment.state() == SegmentState.SEALING)
+                .filter(segment -> segment.number() == last || !segment.isLost(facts.view()))
                 .mapToInt(SegmentMetadata::number)
                 .findFirst()
-                .orElse(topic.lastSegment().number());
+                .orElse(includesOpen ? last + 1 : last);
     }
 
-    private static int firstNeeded(TopicMetadata topic, CursorPosition reader) {
+    private static int firstNeeded(Facts facts, CursorPosition reader, boolean includesOpen) {
         int next = reader.segment() + 1;
-        return topic.isBehind(reader, next) ? next : reader.segment();
+        boolean isAtEnd =
+                facts.topic().isBehind(reader, next) || (includesOpen && isAtEnd(facts, reader));
+        return isAtEnd ? next : reader.segment();
     }
 
     private static boolean closesOpen(Facts facts) {
@@ -138,19 +209,22 @@ public record RetentionPlan(
             return false;
         }
         RetentionRule rule = facts.rule();
-        long age = facts.nowMillis() - open.oldestMillis();
+        // A first entry from the future would otherwise keep the segment open indefinitely.
+        long age = Math.abs(facts.latestMillis() - open.oldestMillis());
         if (!rule.isLimited()) {
-            return rule.unread() && age > PASSED_MILLIS && isPassed(facts, open);
+            return rule.unread()
+                    && age > PASSED_MILLIS
+                    && !facts.readers().isEmpty()
+                    && facts.readers().stream().allMatch(reader -> isAtEnd(facts, reader));
         }
         return isLargePart(age, rule.ageMillis())
                 || isLargePart(open.entries(), rule.entries())
                 || isLargePart(open.bytes(), rule.bytes());
     }
 
-    private static boolean isPassed(Facts facts, SegmentSize open) {
-        var end = new CursorPosition(facts.topic().lastSegment().number(), open.entries());
-        return !facts.readers().isEmpty()
-                && facts.readers().stream().allMatch(reader -> reader.compareTo(end) >= 0);
+    private static boolean isAtEnd(Facts facts, CursorPosition reader) {
+        SegmentMetadata last = facts.topic().lastSegment();
+        return reader.compareTo(new CursorPosition(last.number(), facts.count(last))) >= 0;
     }
 
     private static boolean isLargePart(long amount, long limit) {

@@ -5,11 +5,11 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.SegmentSize;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
@@ -24,8 +24,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * How large the segments of a topic are: asked here, and at other nodes for those that are not on
- * this one. Any thread; nothing blocks.
+ * Finds the sizes of a topic's segments. A size that was not recorded with the seal is measured on
+ * a whole replica, here or on another node. Any thread; nothing blocks.
  */
 public final class TopicSizes {
 
@@ -44,7 +44,22 @@ public final class TopicSizes {
 
     /** By segment; those of nodes that do not answer are missing. */
     CompletionStage<Map<Integer, SegmentSize>> of(TopicMetadata topic) {
-        return store.sizes(topic).thenCompose(here -> withOthers(topic, here));
+        return store.sizes(topic)
+                .thenCompose(
+                        here -> {
+                            var known = new HashMap<>(here);
+                            topic.segments()
+                                    .forEach(
+                                            segment ->
+                                                    segment.size()
+                                                            .ifPresent(
+                                                                    size ->
+                                                                            known.put(
+                                                                                    segment
+                                                                                            .number(),
+                                                                                    size)));
+                            return withOthers(topic, known);
+                        });
     }
 
     private CompletionStage<Map<Integer, SegmentSize>> withOthers(
@@ -69,7 +84,7 @@ public final class TopicSizes {
         ClusterMetadata view = metadata.view();
         var nodes = new TreeSet<Integer>();
         for (SegmentMetadata segment : topic.segments()) {
-            if (!here.contains(segment.number()) && !segment.isSealedEmpty()) {
+            if (!here.contains(segment.number()) && segment.count().orElse(0) > 0) {
                 nodes.addAll(segment.holders(view));
             }
         }
@@ -80,7 +95,7 @@ public final class TopicSizes {
     private CompletionStage<Map<Integer, SegmentSize>> ask(NodeMetadata node, TopicMetadata topic) {
         return peers.askBriefly(
                         node, new PinnedCommand(topic.id(), 0, new Command.Sizes(topic.name())))
-                .map(reply -> reply instanceof Reply.Json json ? parse(json) : noSizes())
+                .map(reply -> reply instanceof Reply.Json json ? parse(json, topic) : noSizes())
                 .otherwise(noAnswer -> noSizes())
                 .toCompletionStage();
     }
@@ -89,7 +104,8 @@ public final class TopicSizes {
         return Map.of();
     }
 
-    private static Map<Integer, SegmentSize> parse(Reply.Json json) {
+    /** A node of an earlier release also reports its partial copies, which are left out. */
+    private static Map<Integer, SegmentSize> parse(Reply.Json json, TopicMetadata topic) {
         var told = new JsonObject(json.text());
         var sizes = new HashMap<Integer, SegmentSize>();
         for (String number : told.fieldNames()) {
@@ -102,6 +118,12 @@ public final class TopicSizes {
                             size.getLong("oldestMillis"),
                             size.getLong("newestMillis")));
         }
+        Map<Integer, Long> counts = topic.sealedCounts();
+        sizes.entrySet()
+                .removeIf(
+                        size ->
+                                size.getValue().entries()
+                                        != counts.getOrDefault(size.getKey(), -1L));
         return sizes;
     }
 

@@ -15,6 +15,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.replica.UnreplicatedSegments;
+import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
@@ -51,6 +52,7 @@ public final class DataPlane {
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
     private final Groups groups;
+    private final NodeSurvey survey;
     private final RequestHandlers handlers;
     private final Router router;
     private final Maintenance maintenance;
@@ -106,13 +108,14 @@ public final class DataPlane {
                                 Runtime.getRuntime().maxMemory() / 4,
                                 clockNanos),
                         scheduler,
-                        scheduler::currentTimeMillis);
+                        store.clock()::latestMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var readers = new Readers(cursors::position, router::groupPositions);
+        this.survey =
+                new NodeSurvey(self.nodeId(), metadata, store, peers, liveNodes, store.clock());
         var retention =
-                new RetentionMonitor(
-                        self, metadata, sizes, readers, rollover, scheduler::currentTimeMillis);
+                new RetentionMonitor(self, metadata, sizes, readers, rollover, survey, scheduler);
 
         var watches =
                 new LeaderWatches(
@@ -178,6 +181,11 @@ public final class DataPlane {
 
     public Maintenance maintenance() {
         return maintenance;
+    }
+
+    /** What this node knows about the clocks and disks of the cluster. */
+    public NodeSurvey survey() {
+        return survey;
     }
 
     /** The groups whose coordinator this node is. */

@@ -72,6 +72,7 @@ public final class Maintenance {
     /** Starts to follow the metadata; call it when store and metadata are open. */
     public void start() {
         isStarted = true;
+        segments.retention().tick();
         onChange(ViewChange.whole(metadata.view()));
     }
 
@@ -113,6 +114,7 @@ public final class Maintenance {
         requests.groups().tick();
         requests.cursors().settle();
         segments.rollover().retry();
+        segments.retention().tick();
         copies.monitor().tick();
         copies.unreplicated().proceed();
         segments.transfer().proceed();

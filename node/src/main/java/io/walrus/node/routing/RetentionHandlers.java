@@ -2,6 +2,7 @@ package io.walrus.node.routing;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.RetentionRule;
@@ -45,11 +46,18 @@ final class RetentionHandlers {
     private static void set(MetadataService metadata, SetRetention set, Consumer<Reply> answer) {
         metadata.propose(set)
                 .thenAccept(
-                        outcome ->
-                                answer.accept(
-                                        outcome.isApplied()
-                                                ? Reply.ok()
-                                                : Refusals.of(outcome, "the same again is safe")));
+                        outcome -> {
+                            if (outcome.isApplied()
+                                    && set.rule().filter(RetentionRule::isLimited).isPresent()) {
+                                // Not at the upgrade itself, because earlier releases cannot join
+                                // afterwards.
+                                FeatureLevel.use(metadata, FeatureLevel.SIZES);
+                            }
+                            answer.accept(
+                                    outcome.isApplied()
+                                            ? Reply.ok()
+                                            : Refusals.of(outcome, "the same again is safe"));
+                        });
     }
 
     private static RetentionRule rule(Retention asked) {
@@ -65,7 +73,7 @@ final class RetentionHandlers {
                 topic,
                 () ->
                         forwarder.answer(
-                                request, monitor.plan(topic, rule), plan -> write(topic, plan)));
+                                request, monitor.preview(topic, rule), plan -> write(topic, plan)));
     }
 
     private static Reply write(TopicMetadata topic, RetentionPlan plan) {
@@ -74,6 +82,8 @@ final class RetentionHandlers {
                         .put("segments", plan.segments())
                         .put("entries", plan.entries())
                         .put("bytes", plan.bytes())
+                        .put("kept_entries", plan.keptEntries())
+                        .put("kept_bytes", plan.keptBytes())
                         .put("first_segment", plan.before())
                         .put("has_own_rule", topic.retention().isPresent())
                         .encode());

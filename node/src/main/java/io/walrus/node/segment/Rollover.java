@@ -11,6 +11,7 @@ import io.walrus.metadata.Replica;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
@@ -177,15 +178,17 @@ public final class Rollover {
                 .whenComplete((done, failure) -> thawIfSealed(segment));
     }
 
-    /** The count, and the other stores that have all entries too; none if there is one replica. */
-    private record Sealed(long count, List<Replica> holders) {}
+    /** The count, the size, and the stores that have all entries; none if there is one replica. */
+    private record Sealed(long count, Optional<SegmentSize> size, List<Replica> holders) {}
 
     private CompletionStage<Sealed> sealEverywhere(
             StoredSegment segment, SegmentMetadata ours, long count, Stalls.Work work) {
-        return ours.isReplicated()
-                ? replicas.seal(segment, ours, count, work)
-                        .thenApply(have -> new Sealed(count, have))
-                : CompletableFuture.completedStage(new Sealed(count, List.of()));
+        CompletionStage<List<Replica>> holders =
+                ours.isReplicated()
+                        ? replicas.seal(segment, ours, count, work)
+                        : CompletableFuture.completedStage(List.of());
+        return holders.thenCombine(
+                store.size(segment, count), (have, size) -> new Sealed(count, size, have));
     }
 
     /**
@@ -256,7 +259,7 @@ public final class Rollover {
 
     private CompletionStage<Outcome> proposeOnce(
             SegmentId segment, SegmentMetadata ours, Sealed end, CursorPosition place) {
-        return metadata.propose(
+        MetadataCommand seal =
                 ours.isReplicated()
                         ? new MetadataCommand.SealReplicated(
                                 segment,
@@ -266,7 +269,10 @@ public final class Rollover {
                                 place,
                                 Optional.of(next(segment)),
                                 end.holders())
-                        : sealOnlyReplica(segment, ours, end.count(), place));
+                        : sealOnlyReplica(segment, ours, end.count(), place);
+        return metadata.propose(
+                MetadataCommand.SealWithSize.ifPossible(
+                        metadata.view(), seal, segment, end.size()));
     }
 
     private MetadataCommand sealOnlyReplica(

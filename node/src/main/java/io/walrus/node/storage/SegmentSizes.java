@@ -2,11 +2,16 @@ package io.walrus.node.storage;
 
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 
 /**
  * Measures the segments on this node, each one again only when it has got more entries. On storage
@@ -15,13 +20,30 @@ import java.util.concurrent.ConcurrentHashMap;
 final class SegmentSizes {
 
     private final Wal wal;
+    private final ReplicaStore replicas;
     private final Map<StoredSegment, SegmentSize> measured = new ConcurrentHashMap<>();
 
-    SegmentSizes(Wal wal) {
+    SegmentSizes(Wal wal, ReplicaStore replicas) {
         this.wal = wal;
+        this.replicas = replicas;
     }
 
-    /** Empty if nothing of the segment is here, or it is being removed. */
+    /**
+     * Measures the segments of a topic that have a whole copy here.
+     *
+     * @param readable how many entries of a segment can be read
+     */
+    Map<Integer, SegmentSize> of(TopicMetadata topic, ToLongFunction<StoredSegment> readable) {
+        var held = new HashMap<Integer, SegmentSize>();
+        for (SegmentMetadata known : topic.segments()) {
+            StoredSegment segment = StoredSegment.of(topic, known.number());
+            of(segment, known.count().orElseGet(() -> readable.applyAsLong(segment)))
+                    .ifPresent(size -> held.put(known.number(), size));
+        }
+        return held;
+    }
+
+    /** Measures the first entries of a segment; empty if they are missing or unreadable here. */
     Optional<SegmentSize> of(StoredSegment segment, long readable) {
         SegmentSize known = measured.get(segment);
         if (known != null && known.entries() == readable) {
@@ -30,7 +52,8 @@ final class SegmentSizes {
         try {
             return measure(segment, readable);
         } catch (WalException gone) {
-            if (gone.kind() == WalException.Kind.NO_TOPIC) {
+            if (gone.kind() == WalException.Kind.NO_TOPIC
+                    || gone.kind() == WalException.Kind.DAMAGED) {
                 return Optional.empty();
             }
             throw gone;
@@ -39,12 +62,14 @@ final class SegmentSizes {
 
     private Optional<SegmentSize> measure(StoredSegment segment, long readable) {
         String stream = streamOf(segment);
-        if (!wal.exists(stream)) {
+        if (!wal.exists(stream)
+                || wal.endOffset(stream) < readable
+                || replicas.isDamaged(segment)) {
             return Optional.empty();
         }
         var size =
                 readable == 0
-                        ? new SegmentSize(0, 0, 0, 0)
+                        ? SegmentSize.EMPTY
                         : new SegmentSize(
                                 readable,
                                 wal.usedBytes(stream),

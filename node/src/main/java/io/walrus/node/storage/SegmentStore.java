@@ -4,9 +4,9 @@ import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
@@ -15,11 +15,11 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +56,7 @@ public final class SegmentStore {
     private final Consumer<StoredSegment> whenFull;
     private final StorageObserver observer;
     private final Scheduler scheduler;
+    private final ClusterClock clock;
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
     private final Map<StoredTopic, CursorLog> cursors = new ConcurrentHashMap<>();
 
@@ -84,28 +85,16 @@ public final class SegmentStore {
             Scheduler scheduler) {
         this.options = options;
         this.scheduler = scheduler;
-        this.gate =
-                new WriteGate() {
-                    @Override
-                    public boolean mayWrite(SegmentId segment, long epoch) {
-                        return observed(gate.mayWrite(segment, epoch), observer);
-                    }
-
-                    @Override
-                    public boolean isLate(SegmentId segment, long epoch) {
-                        return gate.isLate(segment, epoch);
-                    }
-                };
+        this.clock = new ClusterClock(scheduler);
+        this.gate = gate.observed(observer);
         this.lease = gate;
         this.whenFull = whenFull;
         this.observer = observer;
     }
 
-    private static boolean observed(boolean mayWrite, StorageObserver observer) {
-        if (!mayWrite) {
-            observer.fenced();
-        }
-        return mayWrite;
+    /** The clock that dates the entries of this node's segments. */
+    public ClusterClock clock() {
+        return clock;
     }
 
     /**
@@ -149,10 +138,11 @@ public final class SegmentStore {
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
         this.finder = new EntryFinder(wal, workers);
-        this.sizes = new SegmentSizes(wal);
+
         this.replicas =
                 new ReplicaStore(
                         wal, workers, this::cursorLog, segment -> whenDamaged.accept(segment));
+        this.sizes = new SegmentSizes(wal, replicas);
     }
 
     private LongConsumer writtenBytes(Executor workers) {
@@ -203,25 +193,19 @@ public final class SegmentStore {
         return held;
     }
 
-    /**
-     * How much is here of the segments that a topic keeps; those without a whole copy here are left
-     * out.
-     */
+    /** The sizes of those segments of a topic that have a whole copy here. */
     public CompletionStage<Map<Integer, SegmentSize>> sizes(TopicMetadata topic) {
-        return onWorker(
-                () -> {
-                    var held = new HashMap<Integer, SegmentSize>();
-                    for (SegmentMetadata known : topic.segments()) {
-                        StoredSegment segment = StoredSegment.of(topic, known.number());
-                        long readable = readableCount(segment);
-                        if (readable == known.count().orElse(readable)
-                                && !replicas.isDamaged(segment)) {
-                            sizes.of(segment, readable)
-                                    .ifPresent(size -> held.put(known.number(), size));
-                        }
-                    }
-                    return held;
-                });
+        return onWorker(() -> sizes.of(topic, this::readableCount));
+    }
+
+    /** The size of a segment that is sealed at that count; empty if it cannot be measured here. */
+    public CompletionStage<Optional<SegmentSize>> size(StoredSegment segment, long count) {
+        return onWorker(() -> sizes.of(segment, count)).exceptionally(failure -> Optional.empty());
+    }
+
+    /** Whether the disk has too little space left for the log to grow. */
+    public CompletionStage<Boolean> isDiskFull() {
+        return onWorker(() -> StorageFailures.isDiskFull(options.dir()));
     }
 
     /**
@@ -293,6 +277,7 @@ public final class SegmentStore {
                 options,
                 workers,
                 scheduler,
+                clock,
                 () -> whenFull.accept(segment),
                 () -> whenAcked.accept(segment.topic()));
     }

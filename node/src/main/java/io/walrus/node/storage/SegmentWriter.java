@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.Wal;
@@ -48,6 +49,7 @@ final class SegmentWriter {
     private final StorageOptions options;
     private final Executor workers;
     private final Scheduler scheduler;
+    private final ClusterClock clock;
     private final Retry leasePoll;
     private final Runnable whenFull;
     private final Runnable whenAcked;
@@ -92,6 +94,7 @@ final class SegmentWriter {
             StorageOptions options,
             Executor workers,
             Scheduler scheduler,
+            ClusterClock clock,
             Runnable whenFull,
             Runnable whenAcked) {
         this.segment = segment;
@@ -105,6 +108,7 @@ final class SegmentWriter {
         this.options = options;
         this.workers = workers;
         this.scheduler = scheduler;
+        this.clock = clock;
         this.leasePoll = Retry.every(scheduler, LEASE_POLL_MILLIS);
         this.whenFull = whenFull;
         this.whenAcked = whenAcked;
@@ -432,7 +436,7 @@ final class SegmentWriter {
     private CompletionStage<Long> append(WriteBatch write, boolean mayWait) {
         try {
             List<ByteBuffer> entries = write.entries();
-            Instant now = Instant.ofEpochMilli(scheduler.currentTimeMillis());
+            Instant now = Instant.ofEpochMilli(clock.latestMillis());
             CompletionStage<Long> stored =
                     mayWait
                             ? wal.appendBatchAsync(stream, entries, now)

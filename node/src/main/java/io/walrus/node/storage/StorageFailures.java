@@ -2,6 +2,8 @@ package io.walrus.node.storage;
 
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalException;
+import java.io.File;
+import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -10,7 +12,16 @@ import java.util.concurrent.CompletionException;
  */
 final class StorageFailures {
 
+    /** The log refuses appends with about this much left, because it keeps a reserve. */
+    private static final long FULL_BELOW_BYTES = 8 << 20;
+
     private StorageFailures() {}
+
+    /** Whether appends are refused for lack of space, or are about to be. May block. */
+    static boolean isDiskFull(Path dir) {
+        File file = dir.toFile();
+        return file.getTotalSpace() > 0 && file.getUsableSpace() < FULL_BELOW_BYTES;
+    }
 
     /** Whether stored bytes have changed; null is no failure. */
     static boolean isDamage(Throwable failure) {

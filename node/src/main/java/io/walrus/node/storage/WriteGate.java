@@ -25,4 +25,24 @@ public interface WriteGate {
     default boolean isLate(SegmentId segment, long epoch) {
         return false;
     }
+
+    /** Returns this gate with each refusal reported as a fenced write. */
+    default WriteGate observed(StorageObserver observer) {
+        WriteGate gate = this;
+        return new WriteGate() {
+            @Override
+            public boolean mayWrite(SegmentId segment, long epoch) {
+                boolean mayWrite = gate.mayWrite(segment, epoch);
+                if (!mayWrite) {
+                    observer.fenced();
+                }
+                return mayWrite;
+            }
+
+            @Override
+            public boolean isLate(SegmentId segment, long epoch) {
+                return gate.isLate(segment, epoch);
+            }
+        };
+    }
 }

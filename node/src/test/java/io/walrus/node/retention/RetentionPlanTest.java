@@ -12,11 +12,13 @@ import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.SegmentSize;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,10 +30,12 @@ final class RetentionPlanTest {
     private static final RetentionRule UNREAD = new RetentionRule(0, 0, 0, true);
     private static final int NOW = 42_000;
 
-    private final TopicMetadata topic = topic();
+    private final ClusterMetadata view = view();
+    private final TopicMetadata topic = view.topic("logs").orElseThrow();
+    private final Set<Integer> fullDisks = new HashSet<>();
     private final Map<Integer, SegmentSize> sizes = sizes();
 
-    private static TopicMetadata topic() {
+    private static ClusterMetadata view() {
         ClusterMetadata state = ClusterMetadata.EMPTY;
         state = apply(state, new MetadataCommand.FoundCluster("c", 1, 1));
         var node = new NodeMetadata(1, "h:1", "h", 8080, "s1", 1);
@@ -50,7 +54,7 @@ final class RetentionPlanTest {
                                     CursorPosition.START,
                                     Placement.single(1)));
         }
-        return state.topic("logs").orElseThrow();
+        return state;
     }
 
     private static ClusterMetadata apply(ClusterMetadata state, MetadataCommand command) {
@@ -69,7 +73,12 @@ final class RetentionPlanTest {
     }
 
     private RetentionPlan plan(RetentionRule rule, CursorPosition... readers) {
-        return RetentionPlan.of(topic, rule, sizes, List.of(readers), NOW);
+        return RetentionPlan.of(facts(rule, NOW, readers));
+    }
+
+    private RetentionPlan.Facts facts(RetentionRule rule, long now, CursorPosition... readers) {
+        return new RetentionPlan.Facts(
+                view, topic, rule, sizes, List.of(readers), fullDisks, now, now);
     }
 
     private static CursorPosition at(int segment, long offset) {
@@ -79,14 +88,14 @@ final class RetentionPlanTest {
     @Test
     void everythingStaysByDefault() {
         assertThat(plan(RetentionRule.EVERYTHING, at(5, 2)))
-                .isEqualTo(new RetentionPlan(1, 0, 0, 0, false));
+                .isEqualTo(new RetentionPlan(1, 0, 0, 0, 42, 420, false, false));
     }
 
     @Test
     void segmentGoesOnceItsNewestEntryIsTooOld() {
         assertThat(plan(new RetentionRule(22_000, 0, 0, false)).before()).isEqualTo(2);
         assertThat(plan(new RetentionRule(21_999, 0, 0, false)))
-                .isEqualTo(new RetentionPlan(3, 2, 20, 200, false));
+                .isEqualTo(new RetentionPlan(3, 2, 20, 200, 22, 220, false, false));
         assertThat(plan(new RetentionRule(1, 0, 0, false)).before()).isEqualTo(5);
     }
 
@@ -140,9 +149,41 @@ final class RetentionPlanTest {
     void openSegmentThatAllHavePassedIsClosedAfterAnHour() {
         assertThat(plan(UNREAD, at(5, 2)).closesOpen()).isFalse();
         long later = 41_001 + 3_600_000;
-        assertThat(RetentionPlan.of(topic, UNREAD, sizes, List.of(at(5, 2)), later).closesOpen())
-                .isTrue();
-        assertThat(RetentionPlan.of(topic, UNREAD, sizes, List.of(at(5, 1)), later).closesOpen())
-                .isFalse();
+        assertThat(RetentionPlan.of(facts(UNREAD, later, at(5, 2))).closesOpen()).isTrue();
+        assertThat(RetentionPlan.of(facts(UNREAD, later, at(5, 1))).closesOpen()).isFalse();
+    }
+
+    @Test
+    void segmentWithAnOldDateDoesNotTakeYoungerOnesBeforeItAlong() {
+        sizes.put(4, new SegmentSize(10, 100, 1, 1));
+        assertThat(plan(new RetentionRule(22_000, 0, 0, false)).before()).isEqualTo(2);
+    }
+
+    @Test
+    void previewIncludesAnOpenSegmentThatIsAboutToBeRemoved() {
+        var rule = new RetentionRule(1_000, 0, 0, true);
+        assertThat(RetentionPlan.of(facts(rule, NOW + 2_000)).entries()).isEqualTo(40);
+        assertThat(RetentionPlan.preview(facts(rule, NOW + 2_000)).entries()).isEqualTo(42);
+        assertThat(RetentionPlan.preview(facts(rule, NOW + 2_000, at(5, 2))).entries())
+                .isEqualTo(42);
+        assertThat(RetentionPlan.preview(facts(rule, NOW + 2_000, at(5, 1))).entries())
+                .isEqualTo(40);
+    }
+
+    @Test
+    void oversizedSegmentIsRemovedEarlyOnlyFromAFullDiskAndOnlyIfItWasRead() {
+        sizes.put(1, new SegmentSize(10, 100 << 20, 1_000, 10_000));
+        var half = new RetentionRule(0, 50 << 20, 0, true);
+        assertThat(plan(half).removesAny()).isFalse();
+
+        fullDisks.add(2);
+        assertThat(plan(half).removesAny()).isFalse();
+
+        fullDisks.add(1);
+        assertThat(plan(half).before()).isEqualTo(2);
+        assertThat(plan(half).freesFullDisk()).isTrue();
+        assertThat(plan(half, at(1, 9)).removesAny()).isFalse();
+        assertThat(plan(new RetentionRule(0, 100 << 20, 0, false)).removesAny()).isFalse();
+        assertThat(plan(new RetentionRule(NOW, 0, 0, false)).removesAny()).isFalse();
     }
 }

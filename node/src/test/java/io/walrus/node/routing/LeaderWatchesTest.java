@@ -56,14 +56,17 @@ class LeaderWatchesTest {
                     for (Request request : parser.parse(read)) {
                         hasEntry |= ((Command) request).waitMillis() > 0;
                         Buffer out = Buffer.buffer();
-                        ReplyWriter.append(
-                                out,
-                                hasEntry || request instanceof Command.Auth
-                                        ? Reply.ok()
-                                        : Reply.empty());
+                        ReplyWriter.append(out, replyTo(request));
                         socket.write(out);
                     }
                 });
+    }
+
+    private Reply replyTo(Request request) {
+        if (request instanceof Command.Metrics) {
+            return new Reply.Json("{}");
+        }
+        return hasEntry || request instanceof Command.Auth ? Reply.ok() : Reply.empty();
     }
 
     @Test

@@ -90,6 +90,9 @@ class PipelinedGetTest {
 
     private Reply replyTo(Request sent) {
         Request request = ((Command) sent).unpinned();
+        if (request instanceof Command.Metrics) {
+            return new Reply.Json("{}");
+        }
         seen.add(request);
         if (request instanceof Command.Auth) {
             return Reply.ok();

@@ -178,7 +178,14 @@ public final class MetadataCodec {
                 fields.putNull("retention");
             }
             withList(fields, "removedCounts");
-            fields.path("segments").forEach(segment -> withList((ObjectNode) segment, "stores"));
+            fields.path("segments").forEach(segment -> completeSegment((ObjectNode) segment));
+        }
+    }
+
+    private static void completeSegment(ObjectNode fields) {
+        withList(fields, "stores");
+        if (!fields.has("size")) {
+            fields.putNull("size");
         }
     }
 

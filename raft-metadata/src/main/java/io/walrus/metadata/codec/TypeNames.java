@@ -7,6 +7,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentSize;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -44,6 +45,10 @@ final class TypeNames {
         @JsonSubTypes.Type(value = MetadataCommand.SetRetention.class, name = "set-retention"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveSegments.class, name = "remove-segments"),
         @JsonSubTypes.Type(value = MetadataCommand.RestoreSegment.class, name = "restore-segment"),
+        @JsonSubTypes.Type(value = MetadataCommand.SealWithSize.class, name = "seal-with-size"),
+        @JsonSubTypes.Type(
+                value = MetadataCommand.UseFeatureLevel.class,
+                name = "use-feature-level"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier")
     })
     interface OfCommands {}
@@ -69,8 +74,10 @@ final class TypeNames {
     /** A node that was never moved, likewise. */
     record OfNodes(@JsonInclude(JsonInclude.Include.NON_EMPTY) String raftName) {}
 
-    /** A segment that only its leader's store has, likewise. */
-    record OfSegments(@JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stores) {}
+    /** A segment with one replica and no recorded size is written as the first release wrote it. */
+    record OfSegments(
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stores,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(

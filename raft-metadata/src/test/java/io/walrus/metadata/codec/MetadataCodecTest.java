@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.metadata.AnyCommands;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
@@ -14,6 +15,7 @@ import io.walrus.metadata.ProposalId;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -79,6 +81,55 @@ final class MetadataCodecTest {
             byte[] bytes = golden.readAllBytes();
             assertThat(codec.decodeProposal(bytes)).isEqualTo(restore);
             assertThat(codec.encodeProposal(restore)).isEqualTo(bytes);
+        }
+    }
+
+    @Test
+    void sealWithASizeKeepsItsFormatInTheLogAndInSnapshots() throws IOException {
+        ClusterMetadata state = ClusterMetadata.EMPTY;
+        for (MetadataCommand command :
+                List.of(
+                        new MetadataCommand.FoundCluster("c", 1, 1),
+                        new MetadataCommand.RegisterNode(
+                                new NodeMetadata(1, "h:1", "h", 8080, "s1", 1), ""),
+                        new MetadataCommand.CreateTopic(
+                                "orders", MetadataCommand.Placement.single(1)))) {
+            state = state.apply(command).next();
+        }
+        var segment = new SegmentId("orders", 1);
+        var size = new SegmentSize(3, 400, 1_000, 2_000);
+        var seal =
+                new Proposal(
+                        new ProposalId(1, "s1", 9),
+                        new MetadataCommand.SealWithSize(
+                                new MetadataCommand.RollOver(
+                                        segment,
+                                        1,
+                                        "s1",
+                                        3,
+                                        CursorPosition.START,
+                                        MetadataCommand.Placement.single(1)),
+                                segment,
+                                size));
+        var level =
+                new Proposal(new ProposalId(1, "s1", 8), new MetadataCommand.UseFeatureLevel(5));
+        state = state.apply(level).next().apply(seal).next();
+        assertThat(state.segment(segment).orElseThrow().size()).contains(size);
+
+        try (InputStream golden = getClass().getResourceAsStream("/format-1/sizes-level-5.jsonl")) {
+            List<byte[]> lines =
+                    new String(golden.readAllBytes(), StandardCharsets.UTF_8)
+                            .lines()
+                            .map(line -> line.getBytes(StandardCharsets.UTF_8))
+                            .toList();
+            assertThat(lines)
+                    .containsExactly(
+                            codec.encodeProposal(level),
+                            codec.encodeProposal(seal),
+                            codec.encodeState(state));
+            assertThat(codec.decodeProposal(lines.get(0))).isEqualTo(level);
+            assertThat(codec.decodeProposal(lines.get(1))).isEqualTo(seal);
+            assertThat(codec.decodeState(lines.get(2))).isEqualTo(state);
         }
     }
 

@@ -1,0 +1,115 @@
+package io.walrus.cli;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/** The steps that the commands which change a retention rule have in common. */
+final class RetentionChange {
+
+    private static final int ANSWER_CHARS_MAX = 100;
+
+    private final WalrusCommand root;
+    private final ServerConnection connection;
+    private final KeepOptions keep;
+
+    RetentionChange(WalrusCommand root, ServerConnection connection, KeepOptions keep) {
+        this.root = root;
+        this.connection = connection;
+        this.keep = keep;
+    }
+
+    /** Returns the rule in a reply to STATE or METRICS. */
+    static Retention ruleIn(JsonObject reply) {
+        return Retention.parse(reply.getString("retention", Retention.EVERYTHING.word()))
+                .orElse(Retention.EVERYTHING);
+    }
+
+    JsonObject ask(Command question) {
+        return StateTable.parse((Reply.Json) connection.call(question));
+    }
+
+    Retention ruleOf(String topic) {
+        return ruleIn(ask(new Command.State(topic)));
+    }
+
+    Retention clusterRule() {
+        return ruleIn(ask(new Command.Metrics()));
+    }
+
+    /**
+     * Sets the rule of a topic, after asking on a terminal if entries would be removed.
+     *
+     * @param own empty if the topic should follow the cluster
+     * @param rule the rule that applies afterwards
+     * @return sentences that describe the result
+     */
+    String apply(String topic, Optional<Retention> own, Retention rule) {
+        String kept =
+                topic
+                        + " keeps "
+                        + RetentionText.kept(rule)
+                        + (own.isEmpty() ? " (the cluster's rule)" : "");
+        if (rule.equals(Retention.EVERYTHING)) {
+            connection.call(new Command.Keep(topic, own));
+            return kept;
+        }
+        // The rule can be set while the topic has no leader to compute its effect.
+        Optional<JsonObject> excess =
+                connection.ask(new Command.Excess(topic, own)) instanceof Reply.Json json
+                        ? Optional.of(StateTable.parse(json))
+                        : Optional.empty();
+        if (excess.isEmpty()) {
+            confirm(
+                    "The leader of "
+                            + topic
+                            + " could not report how many entries this rule removes.");
+        } else if (excess.get().getLong("entries", 0L) > 0) {
+            confirm(
+                    "This permanently removes from "
+                            + topic
+                            + ": "
+                            + RetentionText.excess(excess.get())
+                            + ".");
+        }
+        connection.call(new Command.Keep(topic, own));
+        return kept + excess.map(known -> ". " + RetentionText.effect(rule, known)).orElse("");
+    }
+
+    /**
+     * On a terminal without {@code --yes}, shows a consequence and fails unless the user agrees.
+     */
+    void confirm(String consequence) {
+        if (!keep.asks(root)) {
+            return;
+        }
+        CliStreams streams = root.streams();
+        streams.err().print(consequence + System.lineSeparator() + "Continue? [y/N] ");
+        streams.err().flush();
+        if (!Set.of("y", "yes").contains(readLine(streams.in()).strip().toLowerCase(Locale.ROOT))) {
+            throw new CliFailure(ExitCode.REFUSED, "the retention rule was not changed");
+        }
+    }
+
+    /** Unbuffered, so that the answer to a later question stays in the stream. */
+    private static String readLine(InputStream in) {
+        var line = new StringBuilder();
+        try {
+            int next;
+            while (line.length() < ANSWER_CHARS_MAX && (next = in.read()) >= 0 && next != '\n') {
+                line.append((char) next);
+            }
+        } catch (IOException failed) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "cannot read the answer (" + failed.getMessage() + "); use --yes to confirm");
+        }
+        return line.toString();
+    }
+}

@@ -1,0 +1,101 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.task.Stalls;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** A simulated cluster with one topic, for tests that choose each step. */
+final class Script {
+
+    static final String TOPIC = "orders";
+
+    private final Timeline time;
+    final Cluster cluster;
+    final Clients clients;
+
+    /** Starts a cluster, runs the steps, and fails if a node has logged an error. */
+    static void run(Timeline time, int nodes, Consumer<Script> steps) {
+        ProductionLog.diverted(
+                () -> {
+                    ProductionLog.follow(time);
+                    steps.accept(new Script(time, nodes));
+                    return nodes;
+                });
+        assertThat(time.failures()).isEmpty();
+    }
+
+    private Script(Timeline time, int nodes) {
+        this.time = time;
+        cluster =
+                new Cluster(
+                        time,
+                        new Setup(
+                                nodes,
+                                FsyncPolicy.each(),
+                                Backend.MAPPED,
+                                1_000,
+                                Setup.Risk.ONE_BAD_DISK));
+        clients = new Clients(cluster);
+        cluster.start();
+        new Convergence(cluster).await();
+        clients.insist(new Command.Register(TOPIC));
+        time.runFor(200);
+    }
+
+    void append(List<String> entries) {
+        for (String entry : entries) {
+            Reply reply =
+                    clients.await(
+                            clients.connect(replicas().get(0))
+                                    .send(new Command.Append(TOPIC, Buffer.buffer(entry))));
+            assertThat(reply).isInstanceOf(Reply.Place.class);
+        }
+        time.runFor(100);
+    }
+
+    List<String> read(Machine through) {
+        return new TopicClients(clients, TOPIC)
+                .readAll(through).stream().map(entry -> entry.value()).toList();
+    }
+
+    /** Of the open segment, its leader first. */
+    List<Machine> replicas() {
+        return cluster
+                .consensus
+                .state()
+                .topic(TOPIC)
+                .orElseThrow()
+                .lastSegment()
+                .replicas()
+                .stream()
+                .map(cluster::machine)
+                .toList();
+    }
+
+    SegmentMetadata segment(int number) {
+        return cluster.consensus.state().segment(new SegmentId(TOPIC, number)).orElseThrow();
+    }
+
+    List<Stalls.Stall> stalls() {
+        return cluster.serving().stream().flatMap(node -> node.plane().stalls().stream()).toList();
+    }
+
+    void expel(Machine machine) {
+        String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
+        cluster.consensus
+                .leader()
+                .orElseThrow()
+                .propose(new MetadataCommand.ExpelNode(machine.id, store));
+        time.runFor(100);
+    }
+}

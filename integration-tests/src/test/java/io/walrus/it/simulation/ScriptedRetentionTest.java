@@ -1,0 +1,189 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Retention in simulated clusters with wrong clocks, partial copies and lost segments. */
+final class ScriptedRetentionTest {
+
+    private static final String TOPIC = Script.TOPIC;
+    private static final long DAY = 86_400_000;
+    private static final long AGE = 40_000;
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @ParameterizedTest
+    @ValueSource(longs = {8 * DAY, -8 * DAY})
+    void entriesExpireOnTimeWhileOneClockIsWrong(long error) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Machine wrong = script.cluster.machine(2);
+                    wrong.kill();
+                    wrong.setClockError(error);
+                    wrong.start();
+                    time.runFor(5_000);
+                    keep(script, new Retention(AGE, 0, 0, false));
+                    var written = new ArrayList<String>();
+                    for (int i = 0; i < 3 || leader(script) != wrong; i++) {
+                        written.add("entry " + i);
+                        script.append(List.of("entry " + i));
+                        roll(script);
+                    }
+
+                    time.runFor(AGE - 5_000);
+                    assertThat(script.read(wrong)).isEqualTo(written);
+                    assertThat(script.cluster.serving())
+                            .extracting(
+                                    node ->
+                                            Math.round(
+                                                    node.plane().survey().clock().skewMillis()
+                                                            / 1_000.0))
+                            .containsExactly(0L, error / 1_000, 0L);
+
+                    time.runFor(10_000);
+                    assertThat(script.read(wrong)).isEmpty();
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {365 * DAY, -365 * DAY})
+    void briefJumpOfAllClocksNeitherDeletesNorKeepsEntries(long error) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    keep(script, new Retention(AGE, 0, 0, false));
+                    script.append(List.of("before"));
+                    roll(script);
+                    script.cluster.machines.forEach(machine -> machine.setClockError(error));
+                    script.append(List.of("during"));
+                    roll(script);
+                    time.runFor(5_000);
+                    script.cluster.machines.forEach(machine -> machine.setClockError(0));
+
+                    time.runFor(AGE - 10_000);
+                    assertThat(script.read(leader(script))).containsExactly("before", "during");
+
+                    time.runFor(15_000);
+                    assertThat(script.read(leader(script))).isEmpty();
+                });
+    }
+
+    @Test
+    void leaderWithAPartialCopyDoesNotDeleteYoungEntries() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    List<Machine> replicas = script.replicas();
+                    Machine late = replicas.get(1);
+                    script.append(List.of("old"));
+                    late.kill();
+                    time.runFor(AGE);
+                    script.append(List.of("young"));
+                    assertThat(topic(script).segments()).hasSize(1);
+                    late.start();
+                    roll(script);
+                    while (leader(script) != late) {
+                        script.append(List.of("young"));
+                        roll(script);
+                    }
+
+                    keep(script, new Retention(AGE, 0, 0, false));
+                    time.runFor(10_000);
+
+                    assertThat(script.read(late)).startsWith("old", "young");
+                });
+    }
+
+    @Test
+    void rolloverAndRecoveryRecordSizesOnceARuleIsSet() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.append(List.of("a"));
+                    roll(script);
+                    assertThat(script.segment(1).size()).isEmpty();
+                    assertThat(script.cluster.consensus.state().featureLevel())
+                            .isLessThan(FeatureLevel.SIZES);
+
+                    keep(script, new Retention(DAY, 0, 0, false));
+                    script.append(List.of("b"));
+                    time.runFor(1_000);
+                    script.append(List.of("c"));
+                    roll(script);
+                    script.append(List.of("d"));
+                    leader(script).kill();
+                    time.runFor(8_000);
+
+                    SegmentSize rolled = script.segment(2).size().orElseThrow();
+                    assertThat(rolled.entries()).isEqualTo(2);
+                    assertThat(rolled.bytes()).isPositive();
+                    assertThat(rolled.newestMillis() - rolled.oldestMillis())
+                            .isBetween(1_000L, 2_000L);
+                    assertThat(script.segment(3).size().orElseThrow().entries()).isOne();
+                });
+    }
+
+    @Test
+    void lostOpenSegmentIsRemovedInItsTurn() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.append(List.of("replicated"));
+                    roll(script);
+                    script.append(List.of("lost"));
+                    Machine only = leader(script);
+                    only.kill();
+                    only.wipe();
+                    only.start();
+                    time.runFor(8_000);
+                    assertThat(script.segment(2).isLost(script.cluster.consensus.state())).isTrue();
+
+                    keep(script, new Retention(0, 0, 2, false));
+                    script.append(List.of("a", "b"));
+                    time.runFor(3_000);
+
+                    assertThat(script.read(only)).containsExactly("a", "b");
+                    assertThat(script.clients.insist(new Command.Get(TOPIC)))
+                            .isEqualTo(new Reply.OkPayload(Buffer.buffer("a")));
+                    assertThat(topic(script).firstSegment().baseOffset()).hasValue(1);
+                });
+    }
+
+    private void keep(Script script, Retention rule) {
+        script.clients.insist(new Command.Keep(TOPIC, Optional.of(rule)));
+        time.runFor(100);
+    }
+
+    private void roll(Script script) {
+        script.clients.insist(new Command.Roll(TOPIC));
+        time.runFor(100);
+    }
+
+    private static Machine leader(Script script) {
+        return script.replicas().get(0);
+    }
+
+    private static TopicMetadata topic(Script script) {
+        return script.cluster.consensus.state().topic(TOPIC).orElseThrow();
+    }
+}

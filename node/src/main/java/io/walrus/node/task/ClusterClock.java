@@ -1,0 +1,110 @@
+package io.walrus.node.task;
+
+import io.walrus.wal.time.SteadyClock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The time of day, checked against the other nodes' clocks. Thread-safe; all times are milliseconds
+ * since 1970.
+ *
+ * <p>Entries are dated with the later of this node's time and the median of all nodes, and expire
+ * by the earlier one. A minority of wrong clocks can therefore delay retention, but cannot make it
+ * delete young entries.
+ */
+public final class ClusterClock {
+
+    /** Measuring over the network is not more exact than this. */
+    public static final long TOLERANCE_MILLIS = 2_000;
+
+    /** Another node's wall clock and steady time, each minus this node's monotonic time. */
+    private record Offsets(long wallMillis, long steadyMillis) {}
+
+    private final Scheduler scheduler;
+    private final SteadyClock own;
+    private final long originNanos;
+
+    /** Guarded by this. */
+    private final Map<Integer, Offsets> others = new HashMap<>();
+
+    /** Their steady offsets in ascending order. */
+    private volatile List<Long> steadyOffsets = List.of();
+
+    public ClusterClock(Scheduler scheduler) {
+        this.scheduler = scheduler;
+        this.own = new SteadyClock(scheduler::currentTimeMillis, scheduler::nanoTime);
+        this.originNanos = scheduler.nanoTime();
+    }
+
+    /** Returns the time with which to date an entry. */
+    public long latestMillis() {
+        long latest = own.latestMillis();
+        List<Long> offsets = steadyOffsets;
+        if (offsets.isEmpty()) {
+            return latest;
+        }
+        // With this node below it, this is the upper median of all nodes.
+        long median = monotonicMillis() + offsets.get((offsets.size() - 1) / 2);
+        return median - latest > TOLERANCE_MILLIS ? median : latest;
+    }
+
+    /** Returns the time with which to decide that an entry has expired. */
+    public long earliestMillis() {
+        long earliest = own.earliestMillis();
+        List<Long> offsets = steadyOffsets;
+        if (offsets.isEmpty()) {
+            return earliest;
+        }
+        long median = monotonicMillis() + offsets.get(offsets.size() / 2);
+        return earliest - median > TOLERANCE_MILLIS ? median : earliest;
+    }
+
+    /** Returns this node's wall clock as it is. */
+    public long wallMillis() {
+        return scheduler.currentTimeMillis();
+    }
+
+    /** Returns this node's wall clock without its recent jumps. */
+    public long steadyMillis() {
+        return own.steadyMillis();
+    }
+
+    /** Returns the milliseconds since this clock was created, whatever the wall clock does. */
+    public long monotonicMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - originNanos);
+    }
+
+    /**
+     * Returns how far this node's wall clock is ahead of the median of the other nodes; negative if
+     * it is behind, and 0 if it lies between the two middle ones or none is known.
+     */
+    public synchronized long skewMillis() {
+        long offset = wallMillis() - monotonicMillis();
+        List<Long> walls = others.values().stream().map(Offsets::wallMillis).sorted().toList();
+        if (walls.isEmpty()) {
+            return 0;
+        }
+        long low = walls.get((walls.size() - 1) / 2);
+        long high = walls.get(walls.size() / 2);
+        return offset - Math.max(low, Math.min(high, offset));
+    }
+
+    /** Records what another node's clocks showed at a moment of {@link #monotonicMillis}. */
+    public synchronized void record(int node, long wallMillis, long steadyMillis, long atMillis) {
+        others.put(node, new Offsets(wallMillis - atMillis, steadyMillis - atMillis));
+        publish();
+    }
+
+    /** Forgets the clocks of nodes that are no longer members. */
+    public synchronized void keepOnly(Set<Integer> members) {
+        others.keySet().retainAll(members);
+        publish();
+    }
+
+    private void publish() {
+        steadyOffsets = others.values().stream().map(Offsets::steadyMillis).sorted().toList();
+    }
+}
