@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.FrameHandler;
 import io.walrus.protocol.FrameParser;
@@ -171,7 +172,21 @@ final class TcpSession implements FrameHandler {
     }
 
     private boolean isOpenFor(Deque<PendingRequest> waiting) {
-        return !waiting.isEmpty() && inFlight.size() < inFlightMax && !socket.writeQueueFull();
+        return !waiting.isEmpty()
+                && inFlight.size() < inFlightMax
+                && !socket.writeQueueFull()
+                && !awaitsAuth(waiting.element());
+    }
+
+    /**
+     * A node admits the long frames of other nodes only after it has handled their AUTH, and closes
+     * the connection if such a frame starts in the same read.
+     */
+    private boolean awaitsAuth(PendingRequest next) {
+        return !inFlight.isEmpty()
+                && inFlight.element().command instanceof Command.Auth
+                && next.bytes > CommandWriter.SMALL_BODY_BYTES_MAX
+                && CommandWriter.marginBytes(next.command) > 0;
     }
 
     private void lose(String why, Throwable cause) {

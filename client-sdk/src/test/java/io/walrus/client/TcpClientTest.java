@@ -461,6 +461,26 @@ class TcpClientTest {
     }
 
     @Test
+    void longCopyOfAnEntryIsSentOnlyAfterTheTokenIsAccepted() {
+        var append = new Command.AppendTo("t", 1, Buffer.buffer(new byte[2_000]));
+        options.setToken("secret");
+        ScriptedServer answering =
+                ScriptedServer.answering(
+                        vertx,
+                        request ->
+                                request instanceof Command.Auth
+                                        ? Reply.ok()
+                                        : new Reply.Place(1, 0));
+        assertThat(await(client(answering).send(append))).isEqualTo(new Reply.Place(1, 0));
+
+        options.setRequestTimeoutMillis(300);
+        ScriptedServer silent = ScriptedServer.start(vertx, (conversation, request) -> {});
+        failureOf(client(silent).send(append));
+
+        assertThat(silent.received()).doesNotContain(append);
+    }
+
+    @Test
     void tokenIsTheFirstThingOnEveryConnection() {
         ScriptedServer server =
                 ScriptedServer.start(
