@@ -35,7 +35,7 @@ final class GroupCreateCommand implements Runnable {
             names = "--deliveries",
             paramLabel = "N",
             description =
-                    "After so many deliveries without an acknowledgement an entry becomes a dead letter; 0: never. Default for a new group: 10.")
+                    "After this many deliveries without an acknowledgement an entry becomes a dead letter; 0: never. Default for a new group: 10.")
     private Integer deliveries;
 
     @Option(
@@ -105,7 +105,7 @@ final class GroupCreateCommand implements Runnable {
                 .formatted(from, group, position, cure);
     }
 
-    /** Nobody knows which place {@code end} or a time stood for when the group was created. */
+    /** It is unknown which place {@code end} or a time meant when the group was created. */
     private static boolean mayBeRepetition(
             JsonObject state, Place position, Place start, boolean isFixed) {
         if (!isFixed) {

@@ -63,7 +63,7 @@ public final class TopicGroup {
      * Creates the group, or changes the settings of an existing one. An existing group keeps its
      * position, its order and every setting that the options do not set.
      *
-     * <p>The settings to keep are read first, so a change that somebody else makes at the same
+     * <p>The settings to keep are read first, so a change that another client makes at the same
      * moment may be overwritten.
      */
     public Future<Void> create(TopicGroupOptions options) {

@@ -29,7 +29,7 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
         return new GroupChange(Kind.SKIP, place, new long[0]);
     }
 
-    /** Whether {@link #dueMillis} may lie in the future. */
+    /** Whether {@link #dueMillis} may be in the future. */
     boolean setsDeadline() {
         return kind == Kind.TAKE || kind == Kind.GIVE_BACK || kind == Kind.EXTEND;
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads the next entries of the topic that nobody has taken yet. If the node has memory to spare,
- * it reads more than one worker asks for and keeps the rest. Used by one step at a time.
+ * Reads the next entries of the topic that no worker has taken yet. If the node has memory to
+ * spare, it reads more than one worker asks for and keeps the rest. Used by one step at a time.
  */
 final class ReadAhead {
 
@@ -34,7 +34,7 @@ final class ReadAhead {
 
     /**
      * Returns the entries from the group's next new one on: at least one, unless there is none or
-     * the group has no room for it. The result may exceed what is wanted.
+     * the group has no room for it. The result may exceed both limits.
      */
     CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
         int room =

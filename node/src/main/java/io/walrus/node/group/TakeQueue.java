@@ -56,7 +56,7 @@ final class TakeQueue {
         }
     }
 
-    /** Entries that nobody else may take meanwhile, and when each of them became due. */
+    /** Entries that no other request may take meanwhile, and when each of them became due. */
     private record Claim(Map<Long, Long> dueMillis, long number) {}
 
     private final StoredState store;
@@ -227,7 +227,7 @@ final class TakeQueue {
                         });
         if (entries.isEmpty() && !store.log().isBroken()) {
             if (handouts[0].hasOnlyBlocked() || !due.gone().isEmpty()) {
-                // There may be others behind them.
+                // Later entries may be deliverable.
                 serveAgain(waiting);
                 return;
             }

@@ -43,6 +43,19 @@ final class GoldenSnapshotTest {
         assertThat(state.counts(0).deadLetters()).isOne();
     }
 
+    /** Both are changes without places, which earlier releases read and ignore. */
+    @Test
+    void timeMarkAndStartKeepTheirBytes() {
+        var state = new GroupState(new GroupSettings(0, "d"), DEAD, false);
+        state.apply(GroupChange.timeMark(300));
+        state.apply(GroupChange.start(DEAD));
+
+        assertThat(GroupRecords.snapshot(state))
+                .map(record -> HexFormat.of().formatHex(record.getBytes()))
+                .containsExactly(
+                        "010001648080808010000000000002", "0303ac0200", "0307808080801000");
+    }
+
     private static List<String> golden() throws IOException {
         try (InputStream file =
                 GoldenSnapshotTest.class.getResourceAsStream("dead-letters-1.hex")) {

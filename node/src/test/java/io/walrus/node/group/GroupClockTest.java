@@ -59,10 +59,9 @@ class GroupClockTest {
         holdAndDelay();
         group.pass(MINUTE / 2);
 
-        for (long change : new long[] {step, -step}) {
-            group.wallOffsetMillis += change;
-            failOver();
-        }
+        group.wallOffsetMillis += step;
+        failOver();
+        failOver();
 
         // An idle coordinator records its time after a quarter of its idle time.
         assertDueAfter(MINUTE / 2, MINUTE / 8);
