@@ -163,7 +163,8 @@ public final class Wal implements Closeable {
 
     /**
      * As {@link #appendBatchAsync(String, List)}, for a copy of another log's entries: they keep
-     * the time at which they were appended there, unless later ones are here already.
+     * the time at which they were appended there, unless later ones are here already. Entries that
+     * are dated more than a minute in the future do not count as later ones.
      */
     public CompletionStage<Long> appendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {

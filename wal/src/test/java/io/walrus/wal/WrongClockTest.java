@@ -188,6 +188,19 @@ final class WrongClockTest {
     }
 
     @Test
+    void givenTimestampsStepBackOnlyFromTheFuture() {
+        Instant now = clock.instant();
+        for (Instant time : List.of(now, now.minus(AGE), now.plus(YEAR), now)) {
+            wal.appendBatchAsync(TOPIC, List.of(ByteBuffer.allocate(1)), time);
+            pass(MOMENT);
+        }
+
+        assertThat(timestampOf(1)).isEqualTo(now.toEpochMilli());
+        assertThat(timestampOf(3)).isEqualTo(now.toEpochMilli());
+        assertThat(wal.offsetAtTime(TOPIC, now.plusSeconds(1))).isEmpty();
+    }
+
+    @Test
     void onlyTheSystemClockIsDoubted() {
         var runtime = new ThreadedRuntime();
         assertThat(runtime.isSystemClock(WalOptions.in(LogOnDisk.DIR).clock())).isTrue();

@@ -174,7 +174,7 @@ final class Faults {
 
     private void setClock() {
         Machine machine = cluster.anyMachine();
-        int millis = time.between(-10_000, 10_000);
+        long millis = time.between(-10_000, 10_000) * (time.chance(0.5) ? 1L : 3_000_000L);
         time.note("FAULT: the clock of node %d is off by %d ms".formatted(machine.id, millis));
         machine.setClockError(millis);
     }

@@ -6,12 +6,14 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,6 +83,31 @@ final class ScriptedRetentionTest {
 
                     time.runFor(15_000);
                     assertThat(script.read(leader(script))).isEmpty();
+                });
+    }
+
+    @Test
+    void entriesAfterAJumpAheadGetTheRightTimeOnEveryReplica() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Machine leader = leader(script);
+                    leader.setClockError(365 * DAY);
+                    script.append(List.of("early"));
+                    leader.setClockError(0);
+                    long now = leader.running().orElseThrow().process().currentTimeMillis();
+                    script.append(List.of("later"));
+                    roll(script);
+
+                    for (Node node : script.cluster.serving()) {
+                        CompletableFuture<Long> dated =
+                                node.store()
+                                        .timeOf(StoredSegment.of(topic(script), 1), 1)
+                                        .toCompletableFuture();
+                        time.runFor(10);
+                        assertThat(dated.getNow(0L)).isBetween(now, now + 1_000);
+                    }
                 });
     }
 

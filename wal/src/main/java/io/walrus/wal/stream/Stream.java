@@ -202,10 +202,10 @@ public final class Stream implements FileIo.Ends {
             long millis = timeOf(body);
             int paddedBytes = FrameFormat.padded(frameBytes);
             if (stepsBack(body, millis)) {
-                extend(body, paddedBytes);
+                extend(paddedBytes, lastTimestampMillis);
                 lastTimestampMillis = millis;
             } else if (!chain.hasRoom(nextOffset, paddedBytes)) {
-                extend(body, paddedBytes);
+                extend(paddedBytes, body.hasTimestamp() ? 0 : lastTimestampMillis);
             }
             StreamFile file = chain.last();
             put(file, body, frameBytes, millis);
@@ -222,10 +222,12 @@ public final class Stream implements FileIo.Ends {
 
     /**
      * Whether the last timestamp is too far ahead to wait for. Timestamps then follow the clock
-     * again, in a new file, so that they never decrease within a file.
+     * again, in a new file, so that they never decrease within a file. A caller's own timestamps
+     * step back only from a date that is still in the future.
      */
     private boolean stepsBack(FrameBody body, long millis) {
-        return !body.hasTimestamp() && LogClock.isFuture(lastTimestampMillis, millis);
+        return LogClock.isFuture(lastTimestampMillis, millis)
+                && (!body.hasTimestamp() || engine.clock().isFuture(lastTimestampMillis));
     }
 
     private void requireWritable() {
@@ -254,11 +256,9 @@ public final class Stream implements FileIo.Ends {
         engine.health().requireOpen();
     }
 
-    private void extend(FrameBody body, int paddedBytes) throws IOException {
-        long nowMillis = engine.clock().nowMillis();
+    private void extend(int paddedBytes, long notBeforeMillis) throws IOException {
         // Retention takes the date of a file as the latest date of the entries before it.
-        long createdMillis =
-                body.hasTimestamp() ? nowMillis : Math.max(nowMillis, lastTimestampMillis);
+        long createdMillis = Math.max(engine.clock().nowMillis(), notBeforeMillis);
         try {
             chain.extend(nextOffset, paddedBytes, createdMillis);
         } catch (WalException refused) {
