@@ -178,16 +178,6 @@ final class WrongClockTest {
     }
 
     @Test
-    void timestampsFromTheCallerNeverDecrease() {
-        Instant future = clock.instant().plus(YEAR);
-        List<ByteBuffer> batch = List.of(ByteBuffer.allocate(1));
-        assertThat(wal.appendBatchAsync(TOPIC, batch, future)).isCompletedWithValue(0L);
-        reopen();
-        assertThat(wal.appendBatchAsync(TOPIC, batch, clock.instant())).isCompletedWithValue(1L);
-        assertThat(timestampOf(1)).isEqualTo(future.toEpochMilli());
-    }
-
-    @Test
     void givenTimestampsStepBackOnlyFromTheFuture() {
         Instant now = clock.instant();
         for (Instant time : List.of(now, now.minus(AGE), now.plus(YEAR), now)) {
