@@ -239,9 +239,7 @@ public final class Wal implements Closeable {
     public Optional<Entry> readNext(String topic, boolean checkpoint) {
         Stream stream = openStream(topic);
         Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
-        return checkpoint
-                ? cursor.readOne()
-                : StreamReader.read(stream, cursor.next(), 1, 1).stream().findFirst();
+        return checkpoint ? cursor.readOne() : cursor.peek(1, 1).stream().findFirst();
     }
 
     /**
@@ -251,9 +249,7 @@ public final class Wal implements Closeable {
     public List<Entry> readBatch(String topic, int maxBytes, boolean checkpoint) {
         Stream stream = openStream(topic);
         Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
-        return checkpoint
-                ? cursor.read(maxBytes)
-                : StreamReader.read(stream, cursor.next(), maxBytes, StreamReader.ENTRIES_MAX);
+        return checkpoint ? cursor.read(maxBytes) : cursor.peek(maxBytes, StreamReader.ENTRIES_MAX);
     }
 
     /**

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +95,39 @@ class SingleThreadedEngineTest {
                 SimulatedWal.open(
                         options(FsyncPolicy.each()), disk.crash(1), new ManualTasks(), 2)) {
             assertThat(Setups.textsFrom(reopened, "a", 0)).hasSize(2).startsWith("first");
+        }
+    }
+
+    static Stream<ToLongFunction<Wal>> cursorReads() {
+        return Stream.of(
+                wal -> wal.readNext("a", true).orElseThrow().offset(),
+                wal -> wal.readNext("a", false).orElseThrow().offset(),
+                wal -> wal.readBatch("a", 1, true).get(0).offset(),
+                wal -> {
+                    var visited = new AtomicLong(-1);
+                    wal.visitNext(
+                            "a",
+                            1,
+                            (offset, timestampMillis, payload) ->
+                                    visited.compareAndSet(-1, offset));
+                    return visited.get();
+                });
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("cursorReads")
+    void aCursorSkipsAFileThatIsDeletedWhileItIsRead(ToLongFunction<Wal> read) {
+        try (Wal wal = open(FsyncPolicy.none())) {
+            wal.append("a", new byte[10_000]);
+            wal.append("a", new byte[10_000]);
+        }
+        try (Wal wal = open(FsyncPolicy.none())) {
+            disk.onCall(
+                    (call, path) -> {
+                        disk.onCall((laterCall, laterPath) -> {});
+                        wal.truncateBefore("a", 1);
+                    });
+            assertThat(read.applyAsLong(wal)).isOne();
         }
     }
 

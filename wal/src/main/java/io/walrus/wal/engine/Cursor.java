@@ -4,6 +4,7 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.ReadConsistency;
 import io.walrus.wal.WalException;
+import io.walrus.wal.stream.EntryReader;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.SequentialReader;
 import io.walrus.wal.stream.Stream;
@@ -63,11 +64,32 @@ public final class Cursor {
         move(offset);
     }
 
+    /** Reads at the cursor without moving it. */
+    public List<Entry> peek(int maxBytes, int maxEntries) {
+        while (true) {
+            long from = next();
+            try {
+                return StreamReader.read(stream, from, maxBytes, maxEntries);
+            } catch (WalException failed) {
+                requireOvertaken(from, failed);
+            }
+        }
+    }
+
+    /** Rethrows a failure unless a truncation passed the cursor during the read. */
+    private void requireOvertaken(long from, WalException failed) {
+        if (failed.kind() != WalException.Kind.OUT_OF_RANGE || from >= stream.startOffset()) {
+            throw failed;
+        }
+    }
+
     /** Reads at the cursor, and moves it behind the entries before they are returned. */
     public synchronized List<Entry> read(int maxBytes) {
-        long from = next();
-        List<Entry> entries = StreamReader.read(stream, from, maxBytes, StreamReader.ENTRIES_MAX);
-        advance(from, from + entries.size());
+        List<Entry> entries = peek(maxBytes, StreamReader.ENTRIES_MAX);
+        if (!entries.isEmpty()) {
+            long from = entries.get(0).offset();
+            advance(from, from + entries.size());
+        }
         return entries;
     }
 
@@ -78,7 +100,13 @@ public final class Cursor {
         if (from >= stream.visibleEnd()) {
             return Optional.empty();
         }
-        Entry entry = reader.read(from);
+        Entry entry;
+        try {
+            entry = reader.read(from);
+        } catch (WalException failed) {
+            requireOvertaken(from, failed);
+            return readOne();
+        }
         advance(from, from + 1);
         return Optional.of(entry);
     }
@@ -91,13 +119,21 @@ public final class Cursor {
         if (end <= from) {
             return 0;
         }
+        // A first entry that cannot be read must leave the cursor where it is.
+        EntryReader first;
+        try {
+            first = reader.begin(from, end);
+        } catch (WalException failed) {
+            requireOvertaken(from, failed);
+            return visit(maxEntries, visitor);
+        }
         if (engine.options().reads() instanceof ReadConsistency.AtLeastOnce) {
-            long reached = reader.visit(from, end, () -> {}, visitor);
+            long reached = reader.visit(first, end, visitor);
             advance(from, reached);
             return (int) (reached - from);
         }
-        // A first entry that cannot be read must leave the cursor where it is.
-        long reached = reader.visit(from, end, () -> advance(from, end), visitor);
+        advance(from, end);
+        long reached = reader.visit(first, end, visitor);
         if (reached < end) {
             move(reached);
         }

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
  * first, without a lock. Each frame's checksum is verified before an entry of it is shown. Not
  * thread-safe.
  */
-final class EntryReader {
+public final class EntryReader {
 
     private final Stream stream;
     private final long end;

@@ -35,22 +35,24 @@ public final class SequentialReader {
     }
 
     /**
-     * Shows the entries of {@code [offset, endOffset)}, which are visible and at least one.
+     * Shows the entries of a read that {@link #begin} started.
      *
-     * @param before runs once the first entry is known to be whole
      * @return the offset after the last one that was visited
-     * @throws WalException as {@link #read}, for the first one
      */
-    public long visit(long offset, long endOffset, Runnable before, EntryVisitor visitor) {
-        EntryReader reader = begin(offset, endOffset);
-        before.run();
+    public long visit(EntryReader reader, long endOffset, EntryVisitor visitor) {
         reader.visit(endOffset, visitor);
         reader.remember();
         isResumable = true;
         return reader.nextOffset();
     }
 
-    private EntryReader begin(long offset, long endOffset) {
+    /**
+     * Starts a read of {@code [offset, endOffset)}, which is visible and not empty, and verifies
+     * its first entry.
+     *
+     * @throws WalException as {@link #read}
+     */
+    public EntryReader begin(long offset, long endOffset) {
         EntryReader reader = isResumable ? last.get() : null;
         isResumable = false;
         return reader != null && reader.resume(offset, endOffset) ? reader : seek(offset);
