@@ -26,14 +26,17 @@ final class OutOfMemoryExit {
     private final byte[] end =
             "), so the process ends; start it again with more memory (-Xmx, -XX:MaxDirectMemorySize) or a lower memoryBytesMax\n"
                     .getBytes(StandardCharsets.US_ASCII);
-    private final ByteBuffer line =
-            ByteBuffer.allocate(start.length + DETAIL_CHARS_MAX + end.length);
+    private final byte[] bytes = new byte[start.length + DETAIL_CHARS_MAX + end.length];
+    private final ByteBuffer line = ByteBuffer.wrap(bytes);
     private final FileOutputStream standardError = new FileOutputStream(FileDescriptor.err);
 
     private OutOfMemoryExit() {}
 
     static void install() {
-        OutOfMemory.addListener(new OutOfMemoryExit()::halt);
+        var exit = new OutOfMemoryExit();
+        // The first call of a method may allocate, which a full heap would not allow.
+        exit.format(new OutOfMemoryError("rehearsal"));
+        OutOfMemory.addListener(exit::halt);
         // Halting needs a class that the JVM loads with the first shutdown hook.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {}));
         Thread.setDefaultUncaughtExceptionHandler(OutOfMemoryExit::onUncaught);
@@ -69,19 +72,21 @@ final class OutOfMemoryExit {
     /** Allocates nothing. */
     private synchronized void halt(OutOfMemoryError error) {
         try {
-            String detail = error.getMessage();
-            line.put(start);
-            for (int i = 0;
-                    detail != null && i < Math.min(detail.length(), DETAIL_CHARS_MAX);
-                    i++) {
-                line.put((byte) detail.charAt(i));
-            }
-            line.put(end);
-            standardError.write(line.array(), 0, line.position());
+            standardError.write(bytes, 0, format(error));
         } catch (IOException closed) {
             // The exit code still reports the failure.
         } finally {
             Runtime.getRuntime().halt(EXIT_CODE);
         }
+    }
+
+    /** Puts the last line into {@link #bytes} and returns its length. */
+    private int format(OutOfMemoryError error) {
+        String detail = error.getMessage();
+        line.clear().put(start);
+        for (int i = 0; detail != null && i < Math.min(detail.length(), DETAIL_CHARS_MAX); i++) {
+            line.put((byte) detail.charAt(i));
+        }
+        return line.put(end).position();
     }
 }

@@ -1,6 +1,9 @@
 package io.walrus.node.task;
 
 import java.lang.ref.SoftReference;
+import java.lang.ref.WeakReference;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Notices that the heap ran out even if the error was swallowed, for example by a future whose
@@ -9,6 +12,10 @@ import java.lang.ref.SoftReference;
  * <p>The JVM clears all soft references before it throws an {@link OutOfMemoryError} for the heap,
  * and otherwise keeps those that were used recently. So one thread must poll the probe about every
  * {@link #POLL_MILLIS}.
+ *
+ * <p>The JVM dates each use of a soft reference with the time of the last collection. After a long
+ * time without one, the reference therefore looks unused, and two quick collections clear it. The
+ * probe then needs a nearly full heap as confirmation.
  */
 public final class HeapProbe {
 
@@ -16,28 +23,47 @@ public final class HeapProbe {
 
     private static final double NEARLY_FULL = 0.9;
 
+    /** By default the JVM keeps a soft reference for a second per free megabyte. */
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final OutOfMemoryError error = new OutOfMemoryError("Java heap space");
     private final boolean needsFullHeap;
+    private final LongSupplier nanoTime;
     private SoftReference<Object> probe = new SoftReference<>(new Object());
+
+    /** Cleared by every collection. */
+    private WeakReference<Object> canary = new WeakReference<>(new Object());
+
+    private long collectedNanos;
 
     /**
      * @param needsFullHeap whether soft references may be cleared for other reasons here, so that
      *     the heap must also be nearly full
      */
     public HeapProbe(boolean needsFullHeap) {
+        this(needsFullHeap, System::nanoTime);
+    }
+
+    HeapProbe(boolean needsFullHeap, LongSupplier nanoTime) {
         this.needsFullHeap = needsFullHeap;
+        this.nanoTime = nanoTime;
+        this.collectedNanos = nanoTime.getAsLong();
     }
 
     /** Reports to {@link OutOfMemory} if the heap ran out since the last call. */
     public void poll() {
-        if (probe.get() != null) {
-            return;
+        long nowNanos = nanoTime.getAsLong();
+        if (probe.get() == null) {
+            Runtime jvm = Runtime.getRuntime();
+            boolean isProof = !needsFullHeap && nowNanos - collectedNanos <= QUIET_NANOS;
+            if (isProof || jvm.totalMemory() - jvm.freeMemory() > NEARLY_FULL * jvm.maxMemory()) {
+                OutOfMemory.check(error);
+            }
+            probe = new SoftReference<>(new Object());
         }
-        Runtime jvm = Runtime.getRuntime();
-        if (!needsFullHeap
-                || jvm.totalMemory() - jvm.freeMemory() > NEARLY_FULL * jvm.maxMemory()) {
-            OutOfMemory.check(error);
+        if (canary.refersTo(null)) {
+            canary = new WeakReference<>(new Object());
+            collectedNanos = nowNanos;
         }
-        probe = new SoftReference<>(new Object());
     }
 }
