@@ -40,6 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 class MemorySoak {
 
     private static final int NODES = 3;
+
+    /** The journal reaches its full size after about a minute, which must fall into the warm-up. */
+    private static final int MINUTES_MIN = 4;
+
     private static final int SAMPLES_MIN = 12;
     private static final int SAMPLES_MAX = 60;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -62,6 +66,7 @@ class MemorySoak {
     @Test
     void resourcesStayFlat(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path dir) throws Exception {
         long minutes = Long.getLong("walrus.soak.minutes", 60);
+        assertThat(minutes).as("walrus.soak.minutes").isGreaterThanOrEqualTo(MINUTES_MIN);
         List<Integer> ports = startNodes(dir);
         WalrusClient client =
                 WalrusClient.create(
