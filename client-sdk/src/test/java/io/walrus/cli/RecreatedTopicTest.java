@@ -64,12 +64,12 @@ class RecreatedTopicTest extends CliAtServer {
         assertThat(server.received()).filteredOn(PinnedCommand.class::isInstance).hasSize(1);
     }
 
-    /** The topic is replaced just before the first request other than STATE. */
+    /** The topic is replaced just before the first request that concerns its entries. */
     private Reply recreated(Request request) {
         if (request instanceof Command.State) {
             return new Reply.Json("{\"current_segment\":1,\"topic_id\":" + id + "}");
         }
-        id = 2;
+        id = request instanceof Command.Hello ? id : 2;
         if (request instanceof PinnedCommand pinned) {
             return pinned.topicId() == 1
                     ? Reply.Err.unknownTopic("t")

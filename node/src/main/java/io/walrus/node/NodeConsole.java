@@ -16,6 +16,7 @@ import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.ReplicaReports;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.StorageObserver;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -111,7 +112,8 @@ final class NodeConsole {
                         new HttpReports(status, metrics, events, System::currentTimeMillis),
                         this::read,
                         token -> wiring.access().maySeeAll(token),
-                        status.httpConnections());
+                        status.httpConnections(),
+                        new MemoryBudget(options.memoryBytes() / 16));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)
                 .onSuccess(deployed -> opened(verticle))
                 .<Void>mapEmpty()

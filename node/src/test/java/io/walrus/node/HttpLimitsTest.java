@@ -292,4 +292,36 @@ class HttpLimitsTest {
                                 assertThat(metrics())
                                         .contains("walrus_http_connections{node=\"1\"} 1.0"));
     }
+
+    @Test
+    void largeAnswersAreRefusedWhileOthersAreUnread() throws IOException {
+        start(
+                draft -> {
+                    draft.httpRequestMillis = 600_000;
+                    draft.memoryBytesMax = 4 << 20;
+                });
+        try (RawClient client = node.connect()) {
+            client.ask("REGISTER t");
+            for (int i = 0; i < 16; i++) {
+                client.ask("PUT t " + "x".repeat(16_000));
+            }
+        }
+        String page = "/api/v1/topics/t/entries";
+        assertThat(ask(connect(), page, "\r\n")).contains(" 200 ");
+
+        Socket stalled = connect();
+        await().atMost(LIMIT)
+                .pollInterval(Duration.ofMillis(1))
+                .until(
+                        () -> {
+                            try (Socket other = connect()) {
+                                send(stalled, get(page));
+                                return ask(other, page, "\r\n").contains(" 503 ");
+                            }
+                        });
+        assertThat(isServed(connect())).isTrue();
+
+        stalled.close();
+        await().atMost(LIMIT).until(() -> ask(connect(), page, "\r\n").contains(" 200 "));
+    }
 }

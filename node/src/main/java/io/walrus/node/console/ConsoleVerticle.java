@@ -7,6 +7,7 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.HttpReports;
+import io.walrus.node.task.MemoryBudget;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -31,6 +32,7 @@ public final class ConsoleVerticle extends VerticleBase {
     private final EntrySource entries;
     private final Predicate<String> mayLook;
     private final ConnectionCounts counts;
+    private final MemoryBudget unsent;
     private HttpServer server;
 
     /**
@@ -38,6 +40,7 @@ public final class ConsoleVerticle extends VerticleBase {
      * @param mayLook whether a request with that token, or without one, may read; called on the
      *     event loop for each request
      * @param counts counts the connections
+     * @param unsent limits the answers that clients have not read yet
      */
     public ConsoleVerticle(
             ConsoleOptions options,
@@ -45,7 +48,9 @@ public final class ConsoleVerticle extends VerticleBase {
             HttpReports reports,
             EntrySource entries,
             Predicate<String> mayLook,
-            ConnectionCounts counts) {
+            ConnectionCounts counts,
+            MemoryBudget unsent) {
+        this.unsent = unsent;
         this.mayLook = mayLook;
         this.counts = counts;
         this.options = options;
@@ -77,7 +82,8 @@ public final class ConsoleVerticle extends VerticleBase {
         var connections = new HttpConnections(vertx, options, counts);
         return server.connectionHandler(connections::opened)
                 .requestHandler(
-                        request -> requests.answer(request, connections.isAdmitted(request)))
+                        request ->
+                                requests.answer(request, connections.isAdmitted(request), unsent))
                 .listen();
     }
 

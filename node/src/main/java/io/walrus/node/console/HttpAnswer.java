@@ -5,6 +5,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import java.util.OptionalLong;
 
@@ -15,9 +16,17 @@ final class HttpAnswer {
 
     private static final System.Logger LOG = System.getLogger(HttpAnswer.class.getName());
 
-    private final HttpServerRequest request;
+    /** Health checks and errors are smaller than this, and are always sent. */
+    private static final int SMALL_BYTES_MAX = 4 << 10;
 
-    HttpAnswer(HttpServerRequest request) {
+    private final HttpServerRequest request;
+    private final MemoryBudget unsent;
+
+    /**
+     * @param unsent is charged for the body until the operating system has taken it
+     */
+    HttpAnswer(HttpServerRequest request, MemoryBudget unsent) {
+        this.unsent = unsent;
         this.request = request;
         request.response()
                 .putHeader("Cache-Control", "no-store")
@@ -55,12 +64,19 @@ final class HttpAnswer {
         if (response.ended() || response.closed()) {
             return;
         }
+        int bytes = body.length();
+        if (bytes > SMALL_BYTES_MAX && unsent.freeBytes() < 0) {
+            response.putHeader("Retry-After", "1");
+            problem(503, "other clients have not read their answers yet; try again");
+            return;
+        }
         String charset = type.startsWith("text/") ? "; charset=utf-8" : "";
         response.putHeader("Content-Type", type + charset);
         if (request.method() == HttpMethod.HEAD) {
             response.putHeader("Content-Length", Integer.toString(body.length())).end();
         } else {
-            response.end(body);
+            unsent.reserve(bytes);
+            response.end(body).onComplete(sent -> unsent.release(bytes));
         }
     }
 

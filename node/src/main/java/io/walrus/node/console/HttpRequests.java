@@ -6,6 +6,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.NodeHealth;
+import io.walrus.node.task.MemoryBudget;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -48,8 +49,8 @@ final class HttpRequests {
     /**
      * @param isAdmitted false if the connection is above the limit; then only health is answered
      */
-    void answer(HttpServerRequest request, boolean isAdmitted) {
-        var answer = new HttpAnswer(request);
+    void answer(HttpServerRequest request, boolean isAdmitted, MemoryBudget unsent) {
+        var answer = new HttpAnswer(request, unsent);
         if (!isAdmitted) {
             answer.response().putHeader("Connection", "close");
         }
