@@ -51,15 +51,21 @@
       <artifactId>HdrHistogram</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Not optional: programs that embed the command line of an earlier release do not add it. -->
     <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
-      <optional>true</optional>
+      <exclusions>
+        <!-- Reading gzip does not need it. -->
+        <exclusion>
+          <groupId>commons-codec</groupId>
+          <artifactId>commons-codec</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>

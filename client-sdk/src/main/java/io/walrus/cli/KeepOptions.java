@@ -39,7 +39,7 @@ final class KeepOptions {
 
     @Option(
             names = "--no-keep-unread",
-            description = "Turn --keep-unread off. Otherwise a new limit keeps it.")
+            description = "Turn --keep-unread off. It stays on when you only change the limits.")
     private boolean dropsUnread;
 
     @Option(names = "--yes", description = "Do not ask on a terminal before entries are removed.")

@@ -59,11 +59,11 @@ final class RetentionText {
         if (!isOver) {
             return removed;
         }
-        return "%s %,d entries (%s) remain, because only whole segments are removed, once newer ones fill the limit%s."
+        return "%s %,d entries (%s) remain, because only whole segments are removed. A segment is removed once newer ones fill the limit%s."
                 .formatted(
                         removed,
                         entries,
                         ByteSize.text(bytes),
-                        rule.unread() ? " and every reader has passed them" : "");
+                        rule.unread() ? " and every reader has passed it" : "");
     }
 }

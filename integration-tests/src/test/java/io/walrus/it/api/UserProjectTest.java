@@ -115,10 +115,7 @@ class UserProjectTest {
                 .isSubsetOf(withModules(jars(System.getProperty("java.class.path"))));
         assertThat(jars)
                 .as("libraries that only the command line needs")
-                .noneMatch(
-                        jar ->
-                                jar.matches(
-                                        "(picocli|jline|progressbar|ascii-table|commons-compress)-.*"));
+                .noneMatch(jar -> jar.matches("(picocli|jline|progressbar|ascii-table)-.*"));
     }
 
     @Test
