@@ -41,10 +41,22 @@ final class ScriptedRetentionTest {
                     time.runFor(5_000);
                     keep(script, new Retention(AGE, 0, 0, false));
                     var written = new ArrayList<String>();
+                    long start =
+                            script.cluster
+                                    .machine(1)
+                                    .running()
+                                    .orElseThrow()
+                                    .process()
+                                    .currentTimeMillis();
                     for (int i = 0; i < 3 || leader(script) != wrong; i++) {
                         written.add("entry " + i);
                         script.append(List.of("entry " + i));
                         roll(script);
+                    }
+
+                    for (int number = 1; number <= written.size(); number++) {
+                        assertThat(script.segment(number).size().orElseThrow().oldestMillis())
+                                .isGreaterThan(start - 1_000);
                     }
 
                     time.runFor(AGE - 5_000);
