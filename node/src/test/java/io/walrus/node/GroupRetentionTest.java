@@ -104,4 +104,18 @@ final class GroupRetentionTest {
             assertThat(client.ask("GROUP orders later")).contains("\"missed\":0,");
         }
     }
+
+    @Test
+    void groupMakesProgressWhenItsStateFillsASegment() {
+        try (NodeFixture node = NodeFixture.start(dir, draft -> draft.segmentEntriesMax = 1);
+                RawClient client = node.connect()) {
+            assertThat(client.ask("REGISTER jobs")).isEqualTo("OK");
+            assertThat(client.ask("PUT jobs a")).isEqualTo("OK");
+            assertThat(client.ask("GROUPSET jobs workers 1 0 1 dead")).isEqualTo("OK");
+
+            assertThat(client.ask("TAKE jobs workers 1 1000 100 10000")).startsWith("OK");
+
+            await().until(() -> client.ask("GROUP jobs workers").contains("\"dead_letters\":1"));
+        }
+    }
 }

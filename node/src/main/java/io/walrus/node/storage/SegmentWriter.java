@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.metadata.GroupTopic;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
@@ -73,6 +74,13 @@ final class SegmentWriter {
     /** Of the next entry, and the last write that the engine took; used by the drain only. */
     private long nextOffset;
 
+    /**
+     * The writes that this segment takes whatever its limits are; used by the drain only. A group
+     * starts each segment with its whole state, and would never make progress if no change fit
+     * after that.
+     */
+    private int exemptWrites;
+
     private CompletionStage<Long> lastWrite = CompletableFuture.completedStage(0L);
 
     /** Entries and payload bytes handed to the engine and not refused by it. */
@@ -113,6 +121,7 @@ final class SegmentWriter {
         this.whenFull = whenFull;
         this.whenAcked = whenAcked;
         this.listeners = new Listeners(segment);
+        this.exemptWrites = GroupTopic.isOne(segment.topic().name()) ? 2 : 0;
         this.nextOffset = wal.endOffset(stream);
         this.written.set(nextOffset);
         this.acked.set(nextOffset);
@@ -268,7 +277,7 @@ final class SegmentWriter {
     }
 
     private void stopIf(boolean full) {
-        if (full && !stopped) {
+        if (full && !stopped && exemptWrites == 0) {
             stopped = true;
             listeners.call(whenFull);
         }
@@ -370,7 +379,8 @@ final class SegmentWriter {
     }
 
     private int capacity() {
-        return (int) Math.min(WriteBatch.ENTRIES_MAX, options.segmentEntriesMax() - written.get());
+        long left = exemptWrites > 0 ? Long.MAX_VALUE : options.segmentEntriesMax() - written.get();
+        return (int) Math.min(WriteBatch.ENTRIES_MAX, left);
     }
 
     /**
@@ -383,6 +393,7 @@ final class SegmentWriter {
             unwritten = write;
             return false;
         }
+        exemptWrites = Math.max(0, exemptWrites - 1);
         written.addAndGet(write.size());
         writtenBytes.addAndGet(write.bytes());
         writeStarted();
