@@ -506,15 +506,10 @@ public sealed interface MetadataCommand {
             }
         }
 
-        /** Adds the size to a seal if it is known and the cluster records sizes. */
-        public static MetadataCommand ifPossible(
-                ClusterMetadata view,
-                MetadataCommand seal,
-                SegmentId segment,
-                Optional<SegmentSize> size) {
-            return size.isPresent() && view.featureLevel() >= FeatureLevel.SIZES
-                    ? new SealWithSize(seal, segment, size.get())
-                    : seal;
+        /** Adds the size to a seal, if there is one. */
+        public static MetadataCommand of(
+                MetadataCommand seal, SegmentId segment, Optional<SegmentSize> size) {
+            return size.isPresent() ? new SealWithSize(seal, segment, size.get()) : seal;
         }
 
         @Override

@@ -194,12 +194,11 @@ final class RecoveryRun {
                         found.cursor().within(segment.number(), found.count()),
                         next(),
                         holders);
-        return store.size(stored, found.count())
+        return store.sizeForSeal(metadata.view(), stored, found.count())
                 .thenCompose(
                         size ->
                                 metadata.propose(
-                                        MetadataCommand.SealWithSize.ifPossible(
-                                                metadata.view(), seal, stored.id(), size)));
+                                        MetadataCommand.SealWithSize.of(seal, stored.id(), size)));
     }
 
     /** Needed only where nobody leads the topic. */

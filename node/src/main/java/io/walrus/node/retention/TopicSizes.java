@@ -14,6 +14,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,20 +45,18 @@ public final class TopicSizes {
 
     /** By segment; those of nodes that do not answer are missing. */
     CompletionStage<Map<Integer, SegmentSize>> of(TopicMetadata topic) {
-        return store.sizes(topic)
+        var known = new HashMap<Integer, SegmentSize>();
+        var unrecorded = new ArrayList<SegmentMetadata>();
+        for (SegmentMetadata segment : topic.segments()) {
+            segment.size()
+                    .ifPresentOrElse(
+                            size -> known.put(segment.number(), size),
+                            () -> unrecorded.add(segment));
+        }
+        return store.sizes(topic, unrecorded)
                 .thenCompose(
                         here -> {
-                            var known = new HashMap<>(here);
-                            topic.segments()
-                                    .forEach(
-                                            segment ->
-                                                    segment.size()
-                                                            .ifPresent(
-                                                                    size ->
-                                                                            known.put(
-                                                                                    segment
-                                                                                            .number(),
-                                                                                    size)));
+                            known.putAll(here);
                             return withOthers(topic, known);
                         });
     }
@@ -129,7 +128,7 @@ public final class TopicSizes {
 
     /** Answers another node: what is here. */
     public void answer(TopicMetadata topic, Consumer<Reply> answer) {
-        store.sizes(topic)
+        store.sizes(topic, topic.segments())
                 .whenComplete(
                         (sizes, failure) ->
                                 answer.accept(

@@ -47,7 +47,7 @@ public final class DataPlane {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final Stalls stalls;
-    private final NodeMemory memory;
+
     private final Replication replication;
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
@@ -72,7 +72,7 @@ public final class DataPlane {
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,
             NodeMemory memory) {
-        this.memory = memory;
+
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
@@ -172,11 +172,6 @@ public final class DataPlane {
 
     public Router router() {
         return router;
-    }
-
-    /** The memory budget of the node. */
-    public NodeMemory memory() {
-        return memory;
     }
 
     public Maintenance maintenance() {

@@ -188,7 +188,8 @@ public final class Rollover {
                         ? replicas.seal(segment, ours, count, work)
                         : CompletableFuture.completedStage(List.of());
         return holders.thenCombine(
-                store.size(segment, count), (have, size) -> new Sealed(count, size, have));
+                store.sizeForSeal(metadata.view(), segment, count),
+                (have, size) -> new Sealed(count, size, have));
     }
 
     /**
@@ -270,9 +271,7 @@ public final class Rollover {
                                 Optional.of(next(segment)),
                                 end.holders())
                         : sealOnlyReplica(segment, ours, end.count(), place);
-        return metadata.propose(
-                MetadataCommand.SealWithSize.ifPossible(
-                        metadata.view(), seal, segment, end.size()));
+        return metadata.propose(MetadataCommand.SealWithSize.of(seal, segment, end.size()));
     }
 
     private MetadataCommand sealOnlyReplica(

@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,13 +30,16 @@ final class SegmentSizes {
     }
 
     /**
-     * Measures the segments of a topic that have a whole copy here.
+     * Measures those of the segments that have a whole copy here.
      *
      * @param readable how many entries of a segment can be read
      */
-    Map<Integer, SegmentSize> of(TopicMetadata topic, ToLongFunction<StoredSegment> readable) {
+    Map<Integer, SegmentSize> of(
+            TopicMetadata topic,
+            List<SegmentMetadata> segments,
+            ToLongFunction<StoredSegment> readable) {
         var held = new HashMap<Integer, SegmentSize>();
-        for (SegmentMetadata known : topic.segments()) {
+        for (SegmentMetadata known : segments) {
             StoredSegment segment = StoredSegment.of(topic, known.number());
             of(segment, known.count().orElseGet(() -> readable.applyAsLong(segment)))
                     .ifPresent(size -> held.put(known.number(), size));

@@ -3,7 +3,10 @@ package io.walrus.node.storage;
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.task.ClusterClock;
@@ -193,14 +196,22 @@ public final class SegmentStore {
         return held;
     }
 
-    /** The sizes of those segments of a topic that have a whole copy here. */
-    public CompletionStage<Map<Integer, SegmentSize>> sizes(TopicMetadata topic) {
-        return onWorker(() -> sizes.of(topic, this::readableCount));
+    /** The sizes of those of the segments that have a whole copy here. */
+    public CompletionStage<Map<Integer, SegmentSize>> sizes(
+            TopicMetadata topic, List<SegmentMetadata> segments) {
+        return onWorker(() -> sizes.of(topic, segments, this::readableCount));
     }
 
-    /** The size of a segment that is sealed at that count; empty if it cannot be measured here. */
-    public CompletionStage<Optional<SegmentSize>> size(StoredSegment segment, long count) {
-        return onWorker(() -> sizes.of(segment, count)).exceptionally(failure -> Optional.empty());
+    /**
+     * The size to record with a seal at that count; empty if the cluster records none, or the
+     * segment cannot be measured here.
+     */
+    public CompletionStage<Optional<SegmentSize>> sizeForSeal(
+            ClusterMetadata view, StoredSegment segment, long count) {
+        return view.featureLevel() < FeatureLevel.SIZES
+                ? CompletableFuture.completedStage(Optional.empty())
+                : onWorker(() -> sizes.of(segment, count))
+                        .exceptionally(failure -> Optional.empty());
     }
 
     /** Whether the disk has too little space left for the log to grow. */
