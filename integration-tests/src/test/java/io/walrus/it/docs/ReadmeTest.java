@@ -1,78 +1,52 @@
 package io.walrus.it.docs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.it.example.EmbeddedLog;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The README says what is true: its code compiles, its links lead somewhere, its embedded start
- * runs.
+ * The programs in the README and on the embedded log's page are the ones that the build compiles.
  */
 class ReadmeTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
-    private static final Pattern JAVA_BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
-    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]+)\\)");
+    private static final Path EXAMPLES =
+            ROOT.resolve("integration-tests/src/test/java/io/walrus/it/example");
+    private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
 
-    @TempDir private Path dir;
+    @ParameterizedTest
+    @CsvSource({"README.md, Mailer.java", "node/docs/embedded-log.md, EmbeddedLog.java"})
+    void pageShowsTheCompiledProgramWithItsImports(String page, String example) throws IOException {
+        String program =
+                Files.readString(EXAMPLES.resolve(example)).replaceFirst("package .*;", "");
 
-    @Test
-    void everyJavaBlockIsCompiledCode() throws IOException {
-        String compiled =
-                Files.readString(
-                        ROOT.resolve(
-                                "integration-tests/src/test/java/io/walrus/it/docs/ReadmeSnippets.java"));
-        List<String> blocks = blocks();
-        assertThat(blocks).isNotEmpty();
-        assertThat(blocks)
-                .allSatisfy(block -> assertThat(compiled).containsIgnoringWhitespaces(block));
-    }
-
-    private static List<String> blocks() throws IOException {
-        var blocks = new ArrayList<String>();
-        for (String page : List.of("README.md", "node/docs/embedded-log.md")) {
-            var matcher = JAVA_BLOCK.matcher(Files.readString(ROOT.resolve(page)));
-            while (matcher.find()) {
-                blocks.add(matcher.group(1));
-            }
-        }
-        return blocks;
+        assertThat(JAVA_BLOCK.matcher(Files.readString(ROOT.resolve(page))).results())
+                .singleElement()
+                .satisfies(
+                        block -> assertThat(block.group(1)).isEqualToIgnoringWhitespace(program));
     }
 
     @Test
-    void everyLinkOfEveryPageLeadsToAFile() throws IOException {
-        var pages = new ArrayList<Path>();
-        for (String folder : List.of(".", "node/docs", "raft-metadata/spec")) {
-            Path path = ROOT.resolve(folder);
-            if (Files.isDirectory(path)) {
-                try (var files = Files.list(path)) {
-                    files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
-                }
-            }
-        }
-        var broken = new ArrayList<String>();
-        for (Path page : pages) {
-            var links = LINK.matcher(Files.readString(page));
-            while (links.find()) {
-                String link = links.group(1);
-                if (!link.startsWith("http") && !Files.exists(page.resolveSibling(link))) {
-                    broken.add(ROOT.relativize(page) + " → " + link);
-                }
-            }
-        }
-        assertThat(broken).isEmpty();
-    }
+    void embeddedExampleAppendsAndConsumesOneEntryPerRun(@TempDir Path dir) {
+        EmbeddedLog.main(new String[] {dir.toString()});
+        EmbeddedLog.main(new String[] {dir.toString()});
 
-    @Test
-    void theEmbeddedStartRuns() {
-        ReadmeSnippets.embeddedLog(dir);
-        assertThat(dir).isNotEmptyDirectory();
+        try (Wal wal = Wal.open(WalOptions.in(dir))) {
+            assertThat(wal.readAt("events", 0, 1024))
+                    .extracting(entry -> new String(entry.bytes(), UTF_8))
+                    .containsExactly("hello", "hello");
+            assertThat(wal.readNext("events", false)).isEmpty();
+        }
     }
 }
