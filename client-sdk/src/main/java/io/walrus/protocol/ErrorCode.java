@@ -1,70 +1,64 @@
 package io.walrus.protocol;
 
 /**
- * The word after {@code ERR}: the kind of failure, whether to retry, and whether it may have
- * happened.
+ * The code in an {@code ERR} reply. It identifies the failure, and says whether the request can be
+ * retried and whether it may have taken effect.
  *
- * <p>The name of the constant is the word on the wire and never changes. A code is either
- * <em>definite</em> (nothing was changed) or says that the change {@link #mayHaveHappened()}.
+ * <p>The name of each constant is sent on the wire and never changes. Unless {@link
+ * #mayHaveHappened()} is true, the failed request changed nothing.
  */
 public enum ErrorCode {
-    /** The request cannot be read: wrong arguments, not a number, a missing space. */
+    /** An argument is missing, unexpected, not a number or out of range. */
     BAD_REQUEST(false, false),
-    /** No such verb. Verbs are case-sensitive. */
+    /** The verb is unknown. Verbs are case-sensitive. */
     NO_COMMAND(false, false),
-    /** A verb of the protocol which this server does not serve. */
+    /** This server does not support the verb. */
     UNSUPPORTED(false, false),
-    /** A frame of length zero; the connection is closed after the reply. */
+    /** The frame has a length of 0. The connection is closed after the reply. */
     EMPTY_FRAME(false, false),
-    /**
-     * A frame, entry or batch over the limit; for a frame, the connection is closed after the
-     * reply.
-     */
+    /** A frame, entry or batch exceeds its limit. For a frame, the connection is closed. */
     TOO_LARGE(false, false),
-    /** A topic or cursor name that breaks the rule of {@link TopicName}. */
+    /** The topic or cursor name is invalid; see {@link TopicName}. */
     BAD_TOPIC(false, false),
-    /** No such topic: the message contains the words {@code unknown topic}. */
+    /** The topic does not exist. The message contains {@code unknown topic}. */
     NO_TOPIC(false, false),
-    /** The topic has no group of that name. */
+    /** The group does not exist. */
     NO_GROUP(false, false),
-    /** The topic has no segment of that number. */
+    /** The segment does not exist. */
     NO_SEGMENT(false, false),
-    /** The place asked for was removed by retention. */
+    /** Retention removed the entry, its only replica was lost, or a group's state was lost. */
     GONE(false, false),
-    /** A commit behind the place where the cursor already stands. */
+    /** The request would move the cursor backwards. */
     CURSOR_BACK(false, false),
-    /** The cursor does not stand where the request says it does. */
+    /** The cursor is not at the place that the request expects. */
     CURSOR_MOVED(false, false),
-    /** The stored entry fails its checksum; others stay readable. */
+    /** The stored entry fails its checksum. Other entries remain readable. */
     DAMAGED(false, false),
-    /** The connection has not authenticated, or the token is wrong. */
+    /** The token is missing or wrong. */
     UNAUTHORIZED(false, false),
-    /** The connection's token has not the right to do that. */
+    /** The token lacks the required right. */
     FORBIDDEN(false, false),
-    /** The node holds entries that nobody else has, and was not told to leave in spite of that. */
+    /** The node to be removed holds entries that no other node has, and force was not used. */
     ONLY_COPY(false, false),
-    /** The server creates no more of these; something has to be removed, or its limit raised. */
+    /** The cluster has the maximum number of topics, or a group is at a limit on dead letters. */
     AT_LIMIT(false, false),
-    /** Nobody may write the topic at this moment; it passes when the next leader has its lease. */
+    /** No node can serve the request at the moment, for example during a failover. */
     NO_LEADER(true, false),
-    /** Too much is waiting already; slow down and send it again. */
+    /** The node has too many requests or connections. Slow down and retry. */
     BUSY(true, false),
-    /** The disk is full; reads go on. */
+    /** The disk is full. Reads still work. */
     STORAGE_FULL(true, false),
-    /**
-     * The log of this segment failed for good on this node; the topic has to move or the node to
-     * restart.
-     */
+    /** This node's log has failed. The topic must move to another node, or this one restart. */
     STORAGE_FAILED(true, false),
     /** The node is shutting down. */
     STOPPING(true, false),
-    /** Waited for its turn until the time was up, and was not begun. */
+    /** The request timed out before it was started. */
     TIMED_OUT(true, false),
-    /** The outcome is unknown: it may have happened, it may yet. */
+    /** The outcome is unknown. The request may have taken effect, or may still do so. */
     UNKNOWN(false, true),
-    /** A defect of the server; the log of the node says more. */
+    /** The server hit a bug. The node's log has the details. */
     INTERNAL(false, true),
-    /** What a client reads when the server sent a word it does not know; never on the wire. */
+    /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 
     private static final ErrorCode[] ALL = values();
@@ -77,17 +71,17 @@ public enum ErrorCode {
         this.mayHaveHappened = mayHaveHappened;
     }
 
-    /** The cause may pass, and the same request sent again is neither a duplicate nor pointless. */
+    /** Returns true if the failure may be temporary and the request is safe to send again. */
     public boolean mayRetry() {
         return mayRetry;
     }
 
-    /** The change asked for may be in the log, or may still get there. */
+    /** Returns true if the request may have taken effect, or may still do so. */
     public boolean mayHaveHappened() {
         return mayHaveHappened;
     }
 
-    /** The code of that name, or {@link #UNRECOGNISED}. */
+    /** Returns the code with this name, or {@link #UNRECOGNISED}. */
     public static ErrorCode ofWireName(String name) {
         for (ErrorCode code : ALL) {
             if (code.name().equals(name)) {
