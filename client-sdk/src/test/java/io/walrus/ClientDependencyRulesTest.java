@@ -39,12 +39,14 @@ class ClientDependencyRulesTest {
                     .resideInAnyPackage("java..", "io.walrus.protocol..", "io.vertx.core.buffer..");
 
     @ArchTest
-    static final ArchRule onlyOneClassUsesInternalsOfVertx =
+    static final ArchRule onlyTwoClassesUseInternalsOfVertx =
             noClasses()
                     .that()
                     .resideInAPackage("io.walrus..")
                     .and()
                     .doNotHaveSimpleName("UndeployHook")
+                    .and()
+                    .doNotHaveSimpleName("Contexts")
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(

@@ -116,7 +116,7 @@ public final class BlockingClient {
             begin(call, answer);
         } else {
             // An answer for the caller's context would wait there for the caller.
-            UndeployHook.eventLoopOf(caller).runOnContext(turn -> begin(call, answer));
+            Contexts.eventLoopOf(caller).runOnContext(turn -> begin(call, answer));
         }
         try {
             return answer.get();

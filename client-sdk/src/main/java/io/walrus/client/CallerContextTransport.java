@@ -22,7 +22,7 @@ final class CallerContextTransport implements CommandTransport {
 
     CallerContextTransport(Vertx vertx, CommandTransport transport) {
         this.transport = transport;
-        this.ownContext = UndeployHook.eventLoopOf(vertx.getOrCreateContext());
+        this.ownContext = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.verticleEnd = UndeployHook.of(ownContext, transport::close);
     }
 

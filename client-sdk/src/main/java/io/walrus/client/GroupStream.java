@@ -1,70 +1,63 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.streams.ReadStream;
 import io.walrus.protocol.GroupCommand.GiveBack;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
+import java.util.stream.Collector;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Entries taken from a group, no more than there is demand for.
+ * A stream of entries taken from a group, which takes no more than there is demand for.
  *
- * <p>Whoever gets an entry calls {@link TopicGroup#acknowledge}, {@link TopicGroup#giveBack} or, to
- * keep it for longer, {@link TopicGroup#extend}. A refusal that may be retried is, after a pause;
- * another failure goes to the exception handler and ends the stream. Handlers run on the context
- * that created the stream; every method may be called from any thread.
+ * <p>The stream extends the hold on each entry until the handler returns, even while it is paused
+ * or the handler blocks. After that, the application must call {@link TopicGroup#acknowledge},
+ * {@link TopicGroup#giveBack} or {@link TopicGroup#extend} before the hold expires.
+ *
+ * <p>Transient failures are retried without limit. Any other failure, such as a missing group, ends
+ * the stream. So does a handler that throws, and its entry is given back as failed. When the stream
+ * ends, it gives back the entries that the handler has not seen.
+ *
+ * <p>Handlers run on the context that created the stream, and every method may be called from any
+ * thread. Closing the client or undeploying the verticle that created the stream ends it with a
+ * failure of kind {@link WalrusClientException.Kind#CLOSED CLOSED}.
  */
+@SuppressWarnings("exports")
 public final class GroupStream implements ReadStream<TakenEntry> {
 
-    private static final int RETRY_MILLIS = 100;
-
-    private final Vertx vertx;
+    private final Context eventLoop;
     private final TopicGroup group;
     private final TakeOptions options;
-
-    // Read and written on the context only.
-    private final StreamBuffer<TakenEntry> buffer;
-    private final Deque<TakenEntry> unhandled = new ArrayDeque<>();
-    private boolean taking;
-
-    /**
-     * Set by the thread that stops the stream, so that a reply in the context's queue is given
-     * back.
-     */
-    private volatile boolean finished;
+    private final HeldEntries held;
+    private final PullStream<TakenEntry> stream;
 
     GroupStream(Vertx vertx, TopicGroup group, TakeOptions options) {
-        this.vertx = vertx;
+        Context context = vertx.getOrCreateContext();
+        this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;
-        this.buffer = new StreamBuffer<>(vertx.getOrCreateContext());
+        this.held = new HeldEntries(eventLoop, group, options.getHoldMillis());
+        this.stream =
+                new PullStream<>(context, "stream of " + group, RetryPolicy.GROUP, new Takes());
     }
 
     /**
-     * Sets who gets the entries and starts the stream; null stops it for good, and gives back the
-     * entries that the handler has not seen.
+     * Sets the handler for entries and starts the stream. Null stops the stream permanently and
+     * gives back the entries that the handler has not seen.
      */
     @Override
-    public GroupStream handler(Handler<TakenEntry> handler) {
-        if (handler == null) {
-            finished = true;
-        }
-        return onContext(
-                () -> {
-                    if (handler == null) {
-                        buffer.handler(null);
-                        giveBackUnhandled();
-                    } else {
-                        buffer.handler(entry -> handler.handle(unhandled.remove()));
-                    }
-                });
+    public GroupStream handler(@Nullable Handler<TakenEntry> handler) {
+        stream.handler(handler);
+        return this;
     }
 
     @Override
     public GroupStream pause() {
-        return onContext(buffer::pause);
+        stream.pause();
+        return this;
     }
 
     @Override
@@ -74,71 +67,67 @@ public final class GroupStream implements ReadStream<TakenEntry> {
 
     @Override
     public GroupStream fetch(long amount) {
-        if (amount < 0) {
-            throw new IllegalArgumentException("a demand is at least 0; came: " + amount);
-        }
-        return onContext(() -> buffer.fetch(amount));
-    }
-
-    /** Called after the failure that ends the stream. */
-    @Override
-    public GroupStream endHandler(Handler<Void> handler) {
-        return onContext(() -> buffer.endHandler(handler));
-    }
-
-    /**
-     * Called with the failure that ends the stream; without it, it goes to the context's exception
-     * handler.
-     */
-    @Override
-    public GroupStream exceptionHandler(Handler<Throwable> handler) {
-        return onContext(() -> buffer.exceptionHandler(handler));
-    }
-
-    private GroupStream onContext(Runnable change) {
-        buffer.change(change, this::advance);
+        stream.fetch(amount);
         return this;
     }
 
-    private void advance() {
-        if (finished || !buffer.deliver(entry -> {}) || finished) {
-            return;
-        }
-        if (!taking && buffer.isEmpty() && buffer.demand() > 0) {
-            taking = true;
-            int entries = (int) Math.min(buffer.demand(), options.getEntriesMax());
-            group.take(new TakeOptions(options).setEntriesMax(entries))
-                    .onComplete(this::onTaken, this::onFailure);
-        }
+    /** Sets the handler that is called after the failure that ends the stream. */
+    @Override
+    public GroupStream endHandler(@Nullable Handler<Void> handler) {
+        stream.endHandler(handler);
+        return this;
     }
 
-    private void onTaken(List<TakenEntry> entries) {
-        taking = false;
-        unhandled.addAll(entries);
-        if (finished) {
-            giveBackUnhandled();
-        } else {
-            buffer.add(entries);
-            advance();
+    /**
+     * Sets the handler for the failure that ends the stream, which may be an exception thrown by
+     * the entry handler. Without one, the failure goes to the context's exception handler.
+     */
+    @Override
+    public GroupStream exceptionHandler(@Nullable Handler<Throwable> handler) {
+        stream.exceptionHandler(handler);
+        return this;
+    }
+
+    @Override
+    public <R, A> Future<R> collect(Collector<TakenEntry, A, R> collector) {
+        return stream.collect(collector);
+    }
+
+    private final class Takes implements PullStream.Source<TakenEntry> {
+
+        private Future<?> failedEntryReturned = Future.succeededFuture();
+
+        /** The reply goes to the event loop, because the stream's context may be blocked. */
+        @Override
+        public Future<List<TakenEntry>> pull(long demand) {
+            group.track(held);
+            int entries = (int) Math.min(demand, options.getEntriesMax());
+            TakeOptions take = new TakeOptions(options).setEntriesMax(entries);
+            return Contexts.callFrom(eventLoop, () -> group.take(take).onSuccess(this::hold));
         }
-    }
 
-    private void giveBackUnhandled() {
-        group.giveBack(List.copyOf(unhandled), 0, GiveBack.UNHANDLED);
-        unhandled.clear();
-    }
+        private void hold(List<TakenEntry> entries) {
+            if (!held.add(entries)) {
+                group.giveBack(entries, 0, GiveBack.UNHANDLED);
+            }
+        }
 
-    private void onFailure(Throwable failure) {
-        if (WalrusClientException.mayRepeat(failure)) {
-            vertx.setTimer(
-                    RETRY_MILLIS,
-                    timer -> {
-                        taking = false;
-                        advance();
-                    });
-        } else if (!finished) {
-            finished = true;
-            buffer.end(failure);
+        @Override
+        public void onHandled(TakenEntry entry) {
+            held.remove(entry);
+        }
+
+        @Override
+        public void onHandlerFailed(TakenEntry entry, Throwable failure) {
+            held.remove(entry);
+            failedEntryReturned = group.giveBack(List.of(entry), 0, failure.toString());
+        }
+
+        @Override
+        public Future<?> close() {
+            group.untrack(held);
+            return Future.join(
+                    failedEntryReturned, group.giveBack(held.close(), 0, GiveBack.UNHANDLED));
         }
     }
 }

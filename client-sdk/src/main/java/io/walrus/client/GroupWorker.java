@@ -2,163 +2,274 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.GroupCommand.GiveBack;
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Has entries of a group done by a handler, whose future decides: success acknowledges, failure
- * gives back. A handler that throws or returns null has failed. A failure with the message {@link
- * GiveBack#UNHANDLED} uses up no delivery.
+ * Passes the entries of a group to a handler, and acknowledges each one when the handler's future
+ * succeeds.
  *
- * <p>The handler runs on the context that created the worker, for no more entries at a time than
- * the options say. While it works on an entry, the entry is kept, however long that takes. Where
- * the cluster cannot be reached the worker tries again until it is closed. Another failure, such as
- * a group that does not exist, ends it and goes to the context's exception handler.
+ * <p>If the future fails, or the handler throws or returns null, the failure goes to the {@link
+ * #exceptionHandler} and the entry is redelivered after a delay. A failure with the message {@link
+ * GiveBack#UNHANDLED} is not reported and does not count towards the group's delivery limit.
+ *
+ * <p>The handler runs on the context that created the worker. As with event bus messages, each
+ * entry gets its own duplicate of that context, so context-local data is not shared. The worker
+ * extends the hold on every entry it has taken from the event loop, so a handler in a worker or
+ * virtual-thread verticle may block for any length of time.
+ *
+ * <p>A worker runs until it is closed, its client is closed, or the verticle that created it is
+ * undeployed. It retries every other failure, and waits for a topic or group that does not exist
+ * yet. Undeploying does not wait for running handlers: their entries are acknowledged if they still
+ * succeed, and are otherwise redelivered when the hold expires. To wait for them, return {@link
+ * #close} from the verticle's {@code stop} method.
  */
+@SuppressWarnings("exports")
 public final class GroupWorker {
 
-    /** Short, so that closing does not wait for long. */
+    /** Short, because closing waits for the request in flight. */
     private static final int WAIT_MILLIS = 1_000;
 
-    private static final int RETRY_MILLIS = 100;
-    private static final int EXTENDS_PER_HOLD = 3;
-
-    private final Vertx vertx;
     private final Context context;
+    private final Context eventLoop;
     private final TopicGroup group;
     private final GroupWorkerOptions options;
     private final Function<TakenEntry, Future<?>> handler;
-
-    // Read and written on the context only.
-    // By identity, since an entry of a recreated group can equal one of its predecessor.
-    private final Set<TakenEntry> atHand = Collections.newSetFromMap(new IdentityHashMap<>());
-
+    private final UndeployHook undeployHook;
     private final Promise<Void> closed = Promise.promise();
-    private boolean isTaking;
-    private long extending;
 
-    /** Set by the thread that closes, so that a reply in the context's queue is given back. */
+    /** Every entry from its arrival until its acknowledgement or return has been answered. */
+    private final HeldEntries held;
+
+    /** The held entries that the handler has not seen yet. */
+    private final Queue<TakenEntry> waiting = new ConcurrentLinkedQueue<>();
+
+    private final AtomicBoolean isDispatchQueued = new AtomicBoolean();
+    private volatile @Nullable Handler<Throwable> exceptionHandler;
     private volatile boolean isClosing;
+    private volatile boolean isUndeployed;
+
+    // Confined to the event loop.
+    private final PullLoop<TakenEntry> loop;
+
+    /** The number of acknowledgements and returns that have not been answered yet. */
+    private int unanswered;
 
     GroupWorker(
             Vertx vertx,
             TopicGroup group,
             GroupWorkerOptions options,
             Function<TakenEntry, Future<?>> handler) {
-        this.vertx = vertx;
         this.context = vertx.getOrCreateContext();
+        this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;
-        this.handler = handler;
+        this.handler = Objects.requireNonNull(handler, "handler");
+        this.held = new HeldEntries(eventLoop, group, options.getHoldMillis());
+        this.loop =
+                new PullLoop<>(eventLoop, "worker of " + group, RetryPolicy.WORKER, new Takes());
+        this.undeployHook = UndeployHook.ofConsumer(context, this::onUndeploy);
     }
 
     void start() {
-        context.runOnContext(
-                turn -> {
-                    long often = Math.max(1, options.getHoldMillis() / EXTENDS_PER_HOLD);
-                    extending = vertx.setPeriodic(often, timer -> extend());
-                    goOn();
-                });
+        undeployHook.register();
+        Contexts.post(eventLoop, this::advance);
     }
 
-    /** Takes nothing more; completes when the work at hand is done and acknowledged. */
+    /**
+     * Sets the handler for failures, none of which stops the worker. It receives each failure of
+     * the entry handler, on that entry's context. It also receives a {@link WalrusClientException}
+     * if an acknowledgement is refused, and once whenever the worker becomes unable to take
+     * entries, for example because the group does not exist.
+     *
+     * @param handler the handler, or null for the default, which logs a warning to the {@link
+     *     System.Logger} named {@code io.walrus.client}
+     * @return this worker
+     */
+    public GroupWorker exceptionHandler(@Nullable Handler<Throwable> handler) {
+        exceptionHandler = handler;
+        return this;
+    }
+
+    /**
+     * Stops taking entries, and gives back those that the handler has not seen.
+     *
+     * @return a future that completes when the entries in flight are finished and acknowledged
+     */
     public Future<Void> close() {
         isClosing = true;
-        context.runOnContext(turn -> goOn());
+        if (!closed.future().isComplete()) {
+            Contexts.post(eventLoop, this::advance);
+        }
+        return Contexts.onCaller(closed.future());
+    }
+
+    private Future<?> onUndeploy() {
+        isUndeployed = true;
+        isClosing = true;
+        Contexts.post(eventLoop, this::advance);
         return closed.future();
     }
 
-    private void goOn() {
-        int room = options.getConcurrency() - atHand.size();
-        if (isClosing) {
-            if (atHand.isEmpty() && !isTaking && closed.tryComplete()) {
-                vertx.cancelTimer(extending);
-            }
-        } else if (room > 0 && !isTaking) {
-            isTaking = true;
-            group.take(
-                            new TakeOptions()
-                                    .setEntriesMax(room)
-                                    .setHoldMillis(options.getHoldMillis())
-                                    .setWaitMillis(WAIT_MILLIS))
-                    .onComplete(this::taken, this::notTaken);
-        }
-    }
-
-    private void taken(List<TakenEntry> entries) {
-        isTaking = false;
-        atHand.addAll(entries);
-        if (isClosing) {
-            group.giveBack(entries, 0, GiveBack.UNHANDLED).onComplete(done -> finished(entries));
-        } else {
-            entries.forEach(this::handle);
-            goOn();
-        }
-    }
-
-    private void notTaken(Throwable failure) {
-        if (!WalrusClientException.mayRepeat(failure)) {
-            isTaking = false;
-            isClosing = true;
-            goOn();
-            StreamBuffer.throwUnlessClosed(context, failure);
+    private void advance() {
+        if (!isClosing) {
+            loop.run();
             return;
         }
-        vertx.setTimer(
-                RETRY_MILLIS,
-                timer -> {
-                    isTaking = false;
-                    goOn();
-                });
+        loop.stop();
+        giveBackWaiting();
+        boolean isIdle = held.size() == 0 && !loop.isInFlight();
+        // The futures of an undeployed verticle may never complete, so they are not awaited.
+        if (unanswered == 0 && (isIdle || isUndeployed)) {
+            held.close();
+            undeployHook.cancel();
+            closed.tryComplete();
+        }
     }
 
-    private void handle(TakenEntry entry) {
+    /** Queues one entry at a time, so that a blocking handler does not starve its verticle. */
+    private void queueDispatch() {
+        if (!waiting.isEmpty() && isDispatchQueued.compareAndSet(false, true)) {
+            Contexts.post(context, this::dispatch);
+        }
+    }
+
+    private void dispatch() {
+        isDispatchQueued.set(false);
+        TakenEntry entry = isClosing ? null : waiting.poll();
+        if (entry != null) {
+            // Queued first, so that the next entry starts while a virtual thread awaits.
+            queueDispatch();
+            Context own = Contexts.duplicate(context);
+            Contexts.dispatch(own, () -> handle(entry, own));
+        }
+    }
+
+    private void handle(TakenEntry entry, Context own) {
         Future<?> done;
         try {
             done = Objects.requireNonNull(handler.apply(entry), "the handler returned no future");
         } catch (Throwable thrown) {
             done = Future.failedFuture(thrown);
         }
-        done.onComplete(result -> context.runOnContext(turn -> settle(entry, result.cause())));
-    }
-
-    private void settle(TakenEntry entry, Throwable failure) {
-        Future<?> settled =
-                failure == null
-                        ? group.acknowledge(entry)
-                        : group.giveBack(
-                                List.of(entry), options.getDelayMillis(), reasonOf(failure));
-        settled.onComplete(
-                done -> finished(List.of(entry)),
-                lost -> {
-                    if (WalrusClientException.mayRepeat(lost)) {
-                        vertx.setTimer(RETRY_MILLIS, timer -> settle(entry, failure));
-                    } else {
-                        finished(List.of(entry));
+        done.onComplete(
+                result -> {
+                    Throwable failure = result.cause();
+                    Contexts.post(eventLoop, () -> settle(entry, failure));
+                    if (failure != null && !isUnhandled(failure)) {
+                        report(own, "failed to handle " + entry, failure);
                     }
                 });
     }
 
-    private static String reasonOf(Throwable failure) {
-        return GiveBack.UNHANDLED.equals(failure.getMessage())
-                ? GiveBack.UNHANDLED
-                : failure.toString();
+    private void settle(TakenEntry entry, @Nullable Throwable failure) {
+        Future<Void> settled =
+                RetryPolicy.GROUP.retry(
+                        eventLoop,
+                        () -> !isUndeployed,
+                        () ->
+                                failure == null
+                                        ? group.acknowledge(entry)
+                                        : giveBack(entry, failure));
+        settled.onFailure(
+                refusal -> {
+                    if (!WalrusClientException.isClosed(refusal)) {
+                        String action = failure == null ? "acknowledge " : "give back ";
+                        report(context, "could not " + action + entry, refusal);
+                    }
+                });
+        releaseAfter(settled, List.of(entry));
     }
 
-    private void finished(List<TakenEntry> entries) {
-        entries.forEach(atHand::remove);
-        goOn();
+    private Future<?> giveBack(TakenEntry entry, Throwable failure) {
+        return group.giveBack(
+                List.of(entry),
+                options.delayMillisAfter(entry.deliveries()),
+                isUnhandled(failure) ? GiveBack.UNHANDLED : failure.toString());
     }
 
-    /** What cannot be kept goes to another worker, and this one finishes it all the same. */
-    private void extend() {
-        group.extend(List.copyOf(atHand), options.getHoldMillis());
+    private void giveBackWaiting() {
+        var unseen = new ArrayList<TakenEntry>();
+        for (TakenEntry entry = waiting.poll(); entry != null; entry = waiting.poll()) {
+            unseen.add(entry);
+        }
+        if (!unseen.isEmpty()) {
+            releaseAfter(group.giveBack(unseen, 0, GiveBack.UNHANDLED), unseen);
+        }
+    }
+
+    private void releaseAfter(Future<?> request, List<TakenEntry> entries) {
+        unanswered++;
+        Contexts.on(eventLoop, request)
+                .onComplete(
+                        answered -> {
+                            unanswered--;
+                            entries.forEach(held::remove);
+                            advance();
+                        });
+    }
+
+    private static boolean isUnhandled(Throwable failure) {
+        return GiveBack.UNHANDLED.equals(failure.getMessage());
+    }
+
+    private void report(Context where, String what, Throwable failure) {
+        Handler<Throwable> current = exceptionHandler;
+        if (current != null) {
+            Contexts.post(where, () -> current.handle(failure));
+        } else {
+            PullLoop.LOGGER.log(Level.WARNING, "The worker of " + group + " " + what, failure);
+        }
+    }
+
+    /** Takes as many entries as the concurrency leaves room for. */
+    private final class Takes implements PullLoop.Owner<TakenEntry> {
+
+        @Override
+        public @Nullable Future<List<TakenEntry>> pull() {
+            int room = options.getConcurrency() - held.size();
+            if (room <= 0 || isClosing) {
+                return null;
+            }
+            return group.take(
+                    new TakeOptions()
+                            .setEntriesMax(room)
+                            .setHoldMillis(options.getHoldMillis())
+                            .setWaitMillis(WAIT_MILLIS));
+        }
+
+        @Override
+        public void onEntries(List<TakenEntry> entries) {
+            held.add(entries);
+            waiting.addAll(entries);
+            if (isClosing) {
+                advance();
+            } else {
+                queueDispatch();
+            }
+        }
+
+        /** Only the closing of the worker or of its client gets here. */
+        @Override
+        public void onFailure(Throwable failure) {
+            isClosing = true;
+            advance();
+        }
+
+        @Override
+        public void onStall(Throwable failure) {
+            report(context, "cannot take entries and keeps retrying", failure);
+        }
     }
 }

@@ -9,6 +9,7 @@ public final class GroupWorkerOptions {
     private int concurrency = 10;
     private int holdMillis = 30_000;
     private int delayMillis = 1_000;
+    private int delayMillisMax;
 
     /** The defaults: 10 entries at a time, and what fails comes again after a second. */
     public GroupWorkerOptions() {}
@@ -18,6 +19,7 @@ public final class GroupWorkerOptions {
         concurrency = other.concurrency;
         holdMillis = other.holdMillis;
         delayMillis = other.delayMillis;
+        delayMillisMax = other.delayMillisMax;
     }
 
     /** How many entries the handler has at a time, 1 to 2,000. Default 10. */
@@ -49,7 +51,7 @@ public final class GroupWorkerOptions {
         return this;
     }
 
-    /** When an entry comes again whose handler failed. Default 1 s. */
+    /** The delay before an entry is redelivered after its handler has failed. Default 1 s. */
     public int getDelayMillis() {
         return delayMillis;
     }
@@ -58,6 +60,27 @@ public final class GroupWorkerOptions {
     public GroupWorkerOptions setDelayMillis(int delayMillis) {
         this.delayMillis = checked("delayMillis", 0, delayMillis);
         return this;
+    }
+
+    /**
+     * The limit for exponential back-off. If it is greater than {@link #getDelayMillis()}, the
+     * delay doubles with each delivery of an entry until it reaches this limit. Default 0, which
+     * keeps the delay constant.
+     */
+    public int getDelayMillisMax() {
+        return delayMillisMax;
+    }
+
+    /** Sets {@link #getDelayMillisMax()}, from 0 to 12 hours. */
+    public GroupWorkerOptions setDelayMillisMax(int delayMillisMax) {
+        this.delayMillisMax = checked("delayMillisMax", 0, delayMillisMax);
+        return this;
+    }
+
+    /** The delay after the given delivery, counted from 1, has failed. */
+    int delayMillisAfter(int deliveries) {
+        long doubled = (long) delayMillis << Math.min(Math.max(deliveries - 1, 0), 31);
+        return (int) Math.max(delayMillis, Math.min(doubled, delayMillisMax));
     }
 
     private static int checked(String name, int least, int millis) {

@@ -2,7 +2,10 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The named cursor of one reader: where it begins, and how far its entries were handed out. It is
@@ -11,10 +14,15 @@ import java.util.Optional;
  */
 final class ReaderCursor {
 
+    private record Write(Place next, Future<Void> done) {}
+
     private final WalrusClient client;
     private final String topic;
     private final String name;
     private Place delivered;
+
+    /** The writes of a pipe that are not confirmed yet. Its back-pressure bounds their number. */
+    private final Deque<Write> writes = new ArrayDeque<>();
 
     /** Where it stands as far as this reader knows. */
     private Place committed;
@@ -56,9 +64,25 @@ final class ReaderCursor {
                 : Future.failedFuture(failure);
     }
 
-    /** The handler has returned from the entry in front of that place. */
+    /** Records that the handler has returned from the entry before that place. */
     void delivered(Place next) {
-        delivered = next;
+        delivered(next, null);
+    }
+
+    /** Likewise, but the entry counts only once this write and all earlier ones have succeeded. */
+    void delivered(Place next, @Nullable Future<Void> write) {
+        if (write == null && writes.isEmpty()) {
+            delivered = next;
+        } else {
+            writes.add(new Write(next, write == null ? Future.succeededFuture() : write));
+            passFinishedWrites();
+        }
+    }
+
+    private void passFinishedWrites() {
+        while (!writes.isEmpty() && writes.peek().done().succeeded()) {
+            delivered = writes.remove().next();
+        }
     }
 
     /** Stores the newest place behind the commit under way; nothing to store is done at once. */
@@ -87,6 +111,7 @@ final class ReaderCursor {
     }
 
     private Future<Void> commitNow() {
+        passFinishedWrites();
         Place place = delivered;
         if (place == null || place.equals(committed)) {
             return Future.succeededFuture();

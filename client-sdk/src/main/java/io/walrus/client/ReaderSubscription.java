@@ -23,10 +23,7 @@ final class ReaderSubscription implements Flow.Subscription {
         subscriber.onSubscribe(subscription);
         reader.exceptionHandler(subscription::fail);
         reader.endHandler(ended -> subscription.complete());
-        reader.handler(subscription::next);
-        if (subscription.over.get()) {
-            reader.handler(null);
-        }
+        reader.handler(subscriber::onNext);
     }
 
     @Override
@@ -35,8 +32,7 @@ final class ReaderSubscription implements Flow.Subscription {
             return;
         }
         if (amount < 1) {
-            reader.handler(null);
-            fail(new IllegalArgumentException("a demand is at least 1; came: " + amount));
+            reader.abort(new IllegalArgumentException("a demand is at least 1; came: " + amount));
             return;
         }
         reader.fetch(amount);
@@ -46,12 +42,6 @@ final class ReaderSubscription implements Flow.Subscription {
     public void cancel() {
         over.set(true);
         reader.handler(null);
-    }
-
-    private void next(Entry entry) {
-        if (!over.get()) {
-            subscriber.onNext(entry);
-        }
     }
 
     private void fail(Throwable failure) {

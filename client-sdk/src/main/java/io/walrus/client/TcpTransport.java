@@ -35,6 +35,13 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     private final Vertx vertx;
     private final Context context;
+
+    /**
+     * Owns the NetClient, and keeps it from being garbage collected. If the verticle owned it,
+     * undeploying would cut the connection before streams have sent their last commits.
+     */
+    private final Context netOwner;
+
     private final WalrusClientOptions options;
     private final List<SocketAddress> addresses;
     private final LongSupplier nanoClock;
@@ -78,6 +85,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             Context context) {
         this.vertx = vertx;
         this.context = context;
+        this.netOwner = Contexts.detached(context);
         this.options = options;
         this.addresses = options.socketAddresses();
         this.nanoClock = nanoClock;
@@ -309,22 +317,19 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         if (last != null) {
             last.abandon("the client is closed", null);
         }
-        // NetClient.close() returns null if its verticle has ended and it was garbage collected.
-        Future<Void> netClosed = net == null ? null : net.close();
-        if (netClosed == null) {
+        if (net == null) {
             ended.tryComplete();
         } else {
-            netClosed.onComplete(done -> ended.tryComplete());
+            net.close().onComplete(done -> ended.tryComplete());
         }
     }
 
-    /** Made here, since it ends with the verticle that makes it: a caller's may be another one. */
     private NetClient net() {
         if (net == null) {
-            net =
-                    vertx.createNetClient(
-                            new NetClientOptions(options.getNetClientOptions())
-                                    .setConnectTimeout(options.getConnectTimeoutMillis()));
+            NetClientOptions netOptions =
+                    new NetClientOptions(options.getNetClientOptions())
+                            .setConnectTimeout(options.getConnectTimeoutMillis());
+            net = Contexts.callFrom(netOwner, () -> vertx.createNetClient(netOptions));
         }
         return net;
     }
@@ -345,19 +350,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             return;
         }
         SocketAddress address = addresses.get(addressIndex);
-        openSocket(address)
+        net().connect(address)
                 .onComplete(
                         socket -> onConnected(socket, address),
                         failure -> onConnectFailed(address, failure, tried));
-    }
-
-    private Future<NetSocket> openSocket(SocketAddress address) {
-        try {
-            return net().connect(address);
-        } catch (IllegalStateException garbageCollected) {
-            net = null;
-            return Future.failedFuture(garbageCollected);
-        }
     }
 
     private void onConnected(NetSocket socket, SocketAddress address) {

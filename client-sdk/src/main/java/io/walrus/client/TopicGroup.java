@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -38,6 +39,9 @@ public final class TopicGroup {
     private final String topic;
     private final String name;
     private final AckBatches acks;
+
+    /** The entries that running streams keep alive for their handlers. */
+    private final Set<HeldEntries> streams = ConcurrentHashMap.newKeySet();
 
     TopicGroup(
             Vertx vertx,
@@ -195,13 +199,27 @@ public final class TopicGroup {
     }
 
     /**
-     * Keeps entries for so long from now on.
+     * Extends the hold on entries to the given time from now. A {@link GroupStream} stops extending
+     * these entries itself.
      *
-     * @return those that the worker did not have any more
+     * @return the entries that were no longer held
      */
     public Future<List<TakenEntry>> extend(List<TakenEntry> entries, int holdMillis) {
+        streams.forEach(held -> entries.forEach(held::remove));
+        return extendHolds(entries, holdMillis);
+    }
+
+    Future<List<TakenEntry>> extendHolds(List<TakenEntry> entries, int holdMillis) {
         return askForLateOnes(
                 entries, some -> new GroupCommand.Extend(topic, name, holdMillis, receipts(some)));
+    }
+
+    void track(HeldEntries held) {
+        streams.add(held);
+    }
+
+    void untrack(HeldEntries held) {
+        streams.remove(held);
     }
 
     private Future<List<TakenEntry>> askForLateOnes(
@@ -252,8 +270,9 @@ public final class TopicGroup {
     }
 
     /**
-     * Has each entry done by a handler, many at a time: success acknowledges, failure gives back.
-     * It begins at once; {@link GroupWorker#close} ends it.
+     * Starts a worker that passes entries to a handler, several at a time. An entry is acknowledged
+     * when the handler's future succeeds, and redelivered when it fails. The worker runs until it
+     * is closed, and waits for this group if it does not exist yet.
      */
     public GroupWorker work(GroupWorkerOptions options, Function<TakenEntry, Future<?>> handler) {
         var worker = new GroupWorker(vertx, this, new GroupWorkerOptions(options), handler);

@@ -1,100 +1,87 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.streams.Pipe;
 import io.vertx.core.streams.ReadStream;
+import io.vertx.core.streams.WriteStream;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collector;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one topic in order, from a place on, across its segments; moves no shared cursor.
+ * A stream of a topic's entries in order, across its segments. It does not move the shared cursor.
  *
- * <p>At the end of the topic it waits at the server for more, on servers that can, and polls
- * otherwise. With a named cursor it begins there and commits behind what was handed out: every
- * entry comes at least once.
+ * <p>The first request is sent when a handler is set, unless the reader is paused. At most one
+ * batch is buffered. At the end of the topic the reader waits for more entries.
+ *
+ * <p>With a named cursor, the reader starts at that cursor and commits the entries whose handler
+ * has returned, so each entry is delivered at least once. If the handler throws, the stream ends at
+ * that entry: the cursor is not committed past it, and the {@link #exceptionHandler} receives the
+ * exception. In a {@link #pipe}, an entry is committed only after its write has succeeded. {@link
+ * #blockingStream} reads ahead of its consumer, so use a handler or a pipe with a named cursor.
  *
  * <p>A reader belongs to the topic that has the name when the reader starts. If that topic is
  * deleted, the stream fails with {@code NO_TOPIC}, even if another topic has the name by then.
+ * Transient failures are retried up to {@link TopicReaderOptions#getRetriesMax} times in a row, and
+ * any other failure ends the stream.
  *
- * <p>Cold: the first request goes out when a handler is set and there is demand, which there is
- * until {@link #pause()}. At most one batch is held ahead of the handler. Reads that may be retried
- * are, after a pause; another failure goes to the exception handler and ends the stream. Handlers
- * run on the context that created the reader; every method may be called from any thread.
+ * <p>Handlers run on the context that created the stream, and every method may be called from any
+ * thread. Closing the client or undeploying the verticle that created the stream ends it with a
+ * failure of kind {@link WalrusClientException.Kind#CLOSED CLOSED}.
  */
+@SuppressWarnings("exports")
 public final class TopicReader implements ReadStream<Entry> {
 
-    private static final int POLL_MILLIS_MIN = 5;
     private static final int WAIT_MILLIS = 20_000;
 
-    /** How often a reader that has nothing to commit asks whether its cursor was moved. */
+    /** How often a reader that has nothing to commit checks whether its cursor was moved. */
     private static final int LOOK_MILLIS = 2_000;
 
-    /**
-     * A node may hear of a new segment later than the client does. Five seconds in all: a segment
-     * that is unknown by then does not exist.
-     */
-    private static final int UNKNOWN_SEGMENT_RETRIES_MAX = 50;
-
-    private static final int UNKNOWN_SEGMENT_RETRY_MILLIS = 100;
-
     private final Vertx vertx;
+    private final Context context;
     private final TopicReaderOptions options;
     private final PinnedTransport transport;
     private final BatchSource source;
+    private final RetryPolicy policy;
+    private final PullStream<Entry> stream;
+    private final @Nullable ReaderCursor cursor;
+    private volatile @Nullable Handler<Long> missedHandler;
 
-    /** Null without a named cursor. */
-    private final ReaderCursor cursor;
-
-    // Read and written on the context only.
-    private final StreamBuffer<Entry> buffer;
-    private Handler<Long> missedHandler;
-
-    /** Null until it is known where to begin. */
-    private Place next;
-
-    private long commitTimer = -1;
-    private long lookTimer = -1;
-    private boolean reading;
-
-    /**
-     * It has come to the end of the topic; until a failure, each read waits at the server first.
-     */
-    private boolean isFollowing;
-
-    private boolean exhausted;
-    private boolean finished;
-    private Throwable lastFailure;
-    private int quietRounds;
-    private int retries;
-    private int unknownSegmentRetries;
+    /** The write that a pipe has started for the entry being handled. Confined to the context. */
+    private @Nullable Future<Void> pipedWrite;
 
     TopicReader(Vertx vertx, PinnedTransport transport, String topic, TopicReaderOptions options) {
         var client = new VerbClient(vertx, transport);
         this.vertx = vertx;
+        this.context = vertx.getOrCreateContext();
         this.transport = transport;
-        this.buffer = new StreamBuffer<>(vertx.getOrCreateContext());
         this.options = options;
         this.source = new BatchSource(client, topic, options.getReadBytesMax());
+        this.policy = RetryPolicy.of(options);
+        this.stream = new PullStream<>(context, "reader of " + topic, policy, new Reads());
         boolean isNamed = !options.getCursor().isEmpty();
         this.cursor = isNamed ? new ReaderCursor(client, topic, options.getCursor()) : null;
     }
 
-    /** Sets who takes the entries and starts the stream; null stops it for good. */
+    /**
+     * Sets the handler for entries and starts the stream. Null stops the stream permanently, after
+     * a last automatic commit.
+     */
     @Override
-    public TopicReader handler(Handler<Entry> handler) {
-        return onContext(
-                () -> {
-                    buffer.handler(handler);
-                    if (handler == null) {
-                        finished = true;
-                        stopCommitting();
-                    }
-                });
+    public TopicReader handler(@Nullable Handler<Entry> handler) {
+        stream.handler(handler);
+        return this;
     }
 
     @Override
     public TopicReader pause() {
-        return onContext(buffer::pause);
+        stream.pause();
+        return this;
     }
 
     @Override
@@ -104,223 +91,200 @@ public final class TopicReader implements ReadStream<Entry> {
 
     @Override
     public TopicReader fetch(long amount) {
-        if (amount < 0) {
-            throw new IllegalArgumentException("a demand is at least 0; came: " + amount);
-        }
-        return onContext(() -> buffer.fetch(amount));
-    }
-
-    /**
-     * Called at the end of the topic, if the reader was asked to end there; and after a failure.
-     */
-    @Override
-    public TopicReader endHandler(Handler<Void> handler) {
-        return onContext(() -> buffer.endHandler(handler));
-    }
-
-    /**
-     * Called with the failure that ends the stream; without it, it goes to the context's exception
-     * handler.
-     */
-    @Override
-    public TopicReader exceptionHandler(Handler<Throwable> handler) {
-        return onContext(() -> buffer.exceptionHandler(handler));
-    }
-
-    /**
-     * Called with a number of entries that were removed before this reader came to them, since the
-     * topic keeps a part only; the next entry is the first one left. A reader that begins at the
-     * topic's beginning misses nothing. Costs a further request at the end of each segment.
-     */
-    public TopicReader missedHandler(Handler<Long> handler) {
-        return onContext(() -> missedHandler = handler);
-    }
-
-    /**
-     * Commits the named cursor behind the last entry whose handler has returned; completes when
-     * that is stored. Fails if the reader has no cursor, and as {@code CURSOR_MOVED} if somebody
-     * else has moved it, forward or back: that stands, and who opens a reader anew goes on there.
-     */
-    public Future<Void> commit() {
-        Promise<Void> committed = Promise.promise();
-        onContext(
-                () -> {
-                    if (cursor == null) {
-                        committed.fail(
-                                new IllegalStateException(
-                                        "the reader has no cursor; name one in its options"));
-                    } else {
-                        cursor.commit().onComplete(committed);
-                    }
-                });
-        return committed.future();
-    }
-
-    private TopicReader onContext(Runnable change) {
-        buffer.change(change, this::advance);
+        stream.fetch(amount);
         return this;
     }
 
-    /** Hands out what is demanded, then reads ahead or ends. */
-    private void advance() {
-        if (finished || !buffer.deliver(this::delivered) || finished) {
-            return;
+    /**
+     * Sets the handler that is called after a failure, or at the end of the topic if {@link
+     * TopicReaderOptions#isEndingAtEnd} is set. The last automatic commit comes first.
+     */
+    @Override
+    public TopicReader endHandler(@Nullable Handler<Void> handler) {
+        stream.endHandler(handler);
+        return this;
+    }
+
+    /**
+     * Sets the handler for the failure that ends the stream, which may be an exception thrown by
+     * the entry handler. Without one, the failure goes to the context's exception handler.
+     */
+    @Override
+    public TopicReader exceptionHandler(@Nullable Handler<Throwable> handler) {
+        stream.exceptionHandler(handler);
+        return this;
+    }
+
+    @Override
+    public <R, A> Future<R> collect(Collector<Entry, A, R> collector) {
+        return stream.collect(collector);
+    }
+
+    /**
+     * Pauses the reader and returns a pipe for its entries. A named cursor is committed only up to
+     * the first write that is still pending or has failed.
+     */
+    @Override
+    public Pipe<Entry> pipe() {
+        Pipe<Entry> pipe = ReadStream.super.pipe();
+        return cursor == null
+                ? pipe
+                : new ObservedPipe<>(pipe, write -> pipedWrite = write, this::commitAfterPipe);
+    }
+
+    /** Writes the entries to a stream, and commits as {@link #pipe} does. */
+    @Override
+    public Future<Void> pipeTo(WriteStream<Entry> destination) {
+        return pipe().to(destination);
+    }
+
+    /**
+     * Sets the handler for the number of entries that retention removed before this reader reached
+     * them. The next entry is the first one that remains. A reader that starts at the beginning of
+     * the topic misses nothing. This costs one more request at the end of each segment.
+     */
+    public TopicReader missedHandler(@Nullable Handler<Long> handler) {
+        missedHandler = handler;
+        return this;
+    }
+
+    /**
+     * Commits the named cursor after the last entry whose handler has returned normally.
+     *
+     * @return a future that completes when the cursor is stored. It fails if the reader has no
+     *     cursor, or with {@code CURSOR_MOVED} if another client has moved the cursor. That move is
+     *     kept, and a new reader starts there.
+     */
+    public Future<Void> commit() {
+        if (cursor == null) {
+            return Future.failedFuture(
+                    new IllegalStateException("the reader has no cursor; name one in its options"));
         }
-        if (exhausted && buffer.isEmpty()) {
-            finish();
-        } else if (!reading && !exhausted && buffer.demand() > 0) {
-            read();
+        Promise<Void> committed = Promise.promise();
+        Contexts.run(context, () -> cursor.commit().onComplete(committed));
+        return Contexts.onCaller(committed.future());
+    }
+
+    /** Ends the stream with a failure, on the reader's context. */
+    void abort(Throwable failure) {
+        stream.abort(failure);
+    }
+
+    /** The destination may confirm its last writes after the reader has ended. */
+    private Future<Void> commitAfterPipe() {
+        return options.getCommitMillis() > 0 ? commit() : Future.succeededFuture();
+    }
+
+    /** Reads batches and commits the cursor. Confined to the context. */
+    private final class Reads implements PullStream.Source<Entry> {
+
+        /** Null until the start has been resolved. */
+        private @Nullable Place next;
+
+        /** The reader has reached the end of the topic, so each read waits for entries first. */
+        private boolean isFollowing;
+
+        private int emptyPolls;
+        private List<Long> timers = List.of();
+
+        @Override
+        public Future<List<Entry>> pull(long demand) {
+            Place from = next;
+            if (from == null) {
+                return transport
+                        .pin()
+                        .compose(pinned -> cursor == null ? source.start(options) : cursor.load())
+                        .map(this::begin);
+            }
+            return read(from)
+                    .compose(batch -> reportMissed(from, batch))
+                    .map(batch -> moveOn(from, batch))
+                    .onFailure(failure -> isFollowing = false);
         }
-    }
 
-    private void delivered(Entry entry) {
-        if (cursor != null) {
-            cursor.delivered(new Place(entry.segment(), entry.nextOffset()));
+        private List<Entry> begin(Place start) {
+            next = start;
+            if (cursor != null && options.getCommitMillis() > 0 && !stream.isStopped()) {
+                timers =
+                        List.of(
+                                every(options.getCommitMillis(), cursor::commit),
+                                every(LOOK_MILLIS, cursor::look));
+            }
+            return List.of();
         }
-    }
 
-    private void read() {
-        reading = true;
-        if (next == null) {
-            transport
-                    .pin()
-                    .compose(pinned -> cursor == null ? source.start(options) : cursor.load())
-                    .onComplete(this::begin, this::onFailure);
-        } else {
-            Future<EntryBatch> batch =
-                    isFollowing && source.canWait()
-                            ? source.waitAndReadFrom(next, WAIT_MILLIS)
-                            : source.readFrom(next);
-            batch.compose(this::tellMissed).onComplete(this::onRead, this::onFailure);
+        /** A transient failure is left to the next tick. Any other failure ends the stream. */
+        private long every(int millis, Supplier<Future<Void>> request) {
+            return vertx.setPeriodic(
+                    millis,
+                    tick ->
+                            request.get()
+                                    .onFailure(
+                                            failure -> {
+                                                if (!policy.isTransient(failure)) {
+                                                    stream.abort(failure);
+                                                }
+                                            }));
         }
-    }
 
-    /** Where the read ended in a later segment, entries in between may have been removed. */
-    private Future<EntryBatch> tellMissed(EntryBatch batch) {
-        boolean isBeginning = next.equals(Place.FIRST) && cursor == null;
-        if (missedHandler == null || isBeginning || batch.next().segment() == next.segment()) {
-            return Future.succeededFuture(batch);
+        private Future<EntryBatch> read(Place from) {
+            if (!isFollowing) {
+                return source.readFrom(from);
+            }
+            if (source.canWait()) {
+                return source.waitAndReadFrom(from, WAIT_MILLIS);
+            }
+            return emptyPolls == 0
+                    ? source.readFrom(from)
+                    : Contexts.delay(context, policy.pollMillis(emptyPolls - 1))
+                            .compose(elapsed -> source.readFrom(from));
         }
-        return source.missedBetween(next, batch.next())
-                .map(
-                        missed -> {
-                            if (missed > 0 && !finished) {
-                                missedHandler.handle(missed);
-                            }
-                            return batch;
-                        });
-    }
 
-    private void begin(Place place) {
-        reading = false;
-        next = place;
-        retries = 0;
-        if (cursor != null && options.getCommitMillis() > 0 && !finished) {
-            commitTimer = vertx.setPeriodic(options.getCommitMillis(), tick -> commitQuietly());
-            lookTimer =
-                    vertx.setPeriodic(
-                            LOOK_MILLIS, tick -> cursor.look().onFailure(this::onCursorFailure));
+        /** If the read ended in a later segment, entries in between may have been removed. */
+        private Future<EntryBatch> reportMissed(Place from, EntryBatch batch) {
+            Handler<Long> current = missedHandler;
+            boolean isBeginning = from.equals(Place.FIRST) && cursor == null;
+            if (current == null || isBeginning || batch.next().segment() == from.segment()) {
+                return Future.succeededFuture(batch);
+            }
+            return source.missedBetween(from, batch.next())
+                    .map(
+                            missed -> {
+                                if (missed > 0 && !stream.isStopped()) {
+                                    current.handle(missed);
+                                }
+                                return batch;
+                            });
         }
-        advance();
-    }
 
-    private void commitQuietly() {
-        cursor.commit().onFailure(this::onCursorFailure);
-    }
-
-    /** What may be tried again is, with the next tick; anything else ends the stream. */
-    private void onCursorFailure(Throwable failure) {
-        if (!WalrusClientException.mayRetry(failure) && !finished) {
-            buffer.clear();
-            fail(failure);
+        private List<Entry> moveOn(Place from, EntryBatch batch) {
+            next = batch.next();
+            if (!batch.next().equals(from)) {
+                emptyPolls = 0;
+            } else if (options.isEndingAtEnd()) {
+                stream.exhaust();
+            } else {
+                isFollowing = true;
+                emptyPolls++;
+            }
+            return batch.entries();
         }
-    }
 
-    private void stopCommitting() {
-        if (commitTimer >= 0) {
-            vertx.cancelTimer(commitTimer);
-            vertx.cancelTimer(lookTimer);
-            commitTimer = -1;
-            commitQuietly();
+        @Override
+        public void onHandled(Entry entry) {
+            if (cursor != null) {
+                cursor.delivered(new Place(entry.segment(), entry.nextOffset()), pipedWrite);
+                pipedWrite = null;
+            }
         }
-    }
 
-    private void onRead(EntryBatch batch) {
-        reading = false;
-        retries = 0;
-        unknownSegmentRetries = 0;
-        if (finished) {
-            return;
+        @Override
+        public Future<?> close() {
+            if (cursor == null || timers.isEmpty()) {
+                return Future.succeededFuture();
+            }
+            timers.forEach(vertx::cancelTimer);
+            return cursor.commit();
         }
-        boolean hasMoved = !batch.next().equals(next);
-        next = batch.next();
-        buffer.add(batch.entries());
-        if (hasMoved) {
-            quietRounds = 0;
-            advance();
-        } else if (options.isEndingAtEnd()) {
-            exhausted = true;
-            advance();
-        } else {
-            waitForMore();
-        }
-    }
-
-    /** By WAIT, and where the server has none, by looking again after a pause. */
-    private void waitForMore() {
-        isFollowing = true;
-        if (source.canWait()) {
-            advance();
-        } else {
-            readLater(quietRounds++);
-        }
-    }
-
-    private void onFailure(Throwable failure) {
-        isFollowing = false;
-        reading = false;
-        if (finished) {
-            return;
-        }
-        if (WalrusClientException.mayRetry(failure) && retries < options.getRetriesMax()) {
-            readLater(retries++);
-        } else if (isSegmentUnknown(failure)
-                && unknownSegmentRetries++ < UNKNOWN_SEGMENT_RETRIES_MAX) {
-            readAfter(UNKNOWN_SEGMENT_RETRY_MILLIS);
-        } else {
-            fail(failure);
-        }
-    }
-
-    private static boolean isSegmentUnknown(Throwable failure) {
-        return failure instanceof WalrusClientException known && AppendFailures.isBehind(known);
-    }
-
-    private void fail(Throwable failure) {
-        lastFailure = failure;
-        exhausted = true;
-        advance();
-    }
-
-    private void readLater(int round) {
-        readAfter(
-                Math.min(
-                        options.getPollMillisMax(), (long) POLL_MILLIS_MIN << Math.min(round, 20)));
-    }
-
-    private void readAfter(long pauseMillis) {
-        reading = true;
-        vertx.setTimer(
-                pauseMillis,
-                timer -> {
-                    reading = false;
-                    advance();
-                });
-    }
-
-    private void finish() {
-        finished = true;
-        stopCommitting();
-        buffer.end(lastFailure);
     }
 }

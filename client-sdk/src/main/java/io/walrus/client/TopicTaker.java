@@ -8,59 +8,62 @@ import io.vertx.core.streams.ReadStream;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.stream.Collector;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The entries under a topic's shared cursor: each goes to one of all the takers and {@code GET}s of
- * the cluster.
+ * A stream of the entries under a topic's shared cursor. Each entry goes to exactly one taker or
+ * {@code GET} in the cluster.
  *
- * <p>The cursor moves at the server before entries are delivered, so there is no commit, and none
- * comes twice: what was taken by one request and not handled when the process ends is lost. It
- * takes no more than there is demand for; whoever wants to stop without a loss pauses, and sets the
- * handler to null when nothing comes any more.
+ * <p>Delivery is at most once: the server moves the cursor before it replies, so entries that were
+ * taken but not handled are lost if the process or the stream stops. The taker takes no more than
+ * there is demand for. To stop without losing entries, limit the demand with {@link #pause} and
+ * {@link #fetch}, and stop once it has been met.
  *
- * <p>A refusal that may be retried is, after a pause. Another failure goes to the exception handler
- * and ends the stream: after a lost connection nobody knows whether the cursor has moved. Handlers
- * run on the context that created the taker; every method may be called from any thread.
+ * <p>If the handler throws, the taker takes nothing more. It still delivers the entries it has
+ * already taken, because they cannot be returned, and then ends with that exception.
+ *
+ * <p>Transient failures are retried up to 100 times in a row. Any other failure ends the stream,
+ * including a lost connection after which the cursor may have moved.
+ *
+ * <p>Handlers run on the context that created the stream, and every method may be called from any
+ * thread. Closing the client or undeploying the verticle that created the stream ends it with a
+ * failure of kind {@link WalrusClientException.Kind#CLOSED CLOSED}.
  */
+@SuppressWarnings("exports")
 public final class TopicTaker implements ReadStream<Buffer> {
 
     private static final int WAIT_MILLIS = 20_000;
-    private static final int RETRY_MILLIS = 100;
-    private static final int RETRIES_MAX = 100;
 
-    private final Vertx vertx;
     private final WalrusClient client;
     private final String topic;
     private final TopicTakerOptions options;
-
-    // Read and written on the context only.
-    private final StreamBuffer<Buffer> buffer;
-    private boolean taking;
-    private boolean finished;
-    private int retries;
-    private Handler<Long> missedHandler;
+    private final PullStream<Buffer> stream;
+    private volatile @Nullable Handler<Long> missedHandler;
 
     TopicTaker(Vertx vertx, WalrusClient client, String topic, TopicTakerOptions options) {
-        this.vertx = vertx;
         this.client = client;
         this.topic = topic;
         this.options = options;
-        this.buffer = new StreamBuffer<>(vertx.getOrCreateContext());
+        this.stream =
+                new PullStream<>(
+                        vertx.getOrCreateContext(),
+                        "taker of " + topic,
+                        RetryPolicy.TAKER,
+                        new Gets());
     }
 
-    /** Sets who takes the entries and starts the stream; null stops it for good. */
+    /** Sets the handler for entries and starts the stream. Null stops the stream permanently. */
     @Override
-    public TopicTaker handler(Handler<Buffer> handler) {
-        return onContext(
-                () -> {
-                    buffer.handler(handler);
-                    finished |= handler == null;
-                });
+    public TopicTaker handler(@Nullable Handler<Buffer> handler) {
+        stream.handler(handler);
+        return this;
     }
 
     @Override
     public TopicTaker pause() {
-        return onContext(buffer::pause);
+        stream.pause();
+        return this;
     }
 
     @Override
@@ -70,118 +73,104 @@ public final class TopicTaker implements ReadStream<Buffer> {
 
     @Override
     public TopicTaker fetch(long amount) {
-        if (amount < 0) {
-            throw new IllegalArgumentException("a demand is at least 0; came: " + amount);
-        }
-        return onContext(() -> buffer.fetch(amount));
-    }
-
-    /** Called when there is nothing more, if the taker was asked to end then; and on a failure. */
-    @Override
-    public TopicTaker endHandler(Handler<Void> handler) {
-        return onContext(() -> buffer.endHandler(handler));
-    }
-
-    /**
-     * Called with the failure that ends the stream; without it, it goes to the context's exception
-     * handler.
-     */
-    @Override
-    public TopicTaker exceptionHandler(Handler<Throwable> handler) {
-        return onContext(() -> buffer.exceptionHandler(handler));
-    }
-
-    /**
-     * Called with a number of entries that the topic did not keep long enough for any taker, right
-     * before the first entry that is left. Of several takers one is told, if all have such a
-     * handler.
-     */
-    public TopicTaker missedHandler(Handler<Long> handler) {
-        return onContext(() -> missedHandler = handler);
-    }
-
-    private TopicTaker onContext(Runnable change) {
-        buffer.change(change, this::advance);
+        stream.fetch(amount);
         return this;
     }
 
-    private void advance() {
-        if (finished || !buffer.deliver(entry -> {}) || finished) {
-            return;
+    /**
+     * Sets the handler that is called after a failure, or when the topic is drained and {@link
+     * TopicTakerOptions#isEndingAtEnd} is set.
+     */
+    @Override
+    public TopicTaker endHandler(@Nullable Handler<Void> handler) {
+        stream.endHandler(handler);
+        return this;
+    }
+
+    /**
+     * Sets the handler for the failure that ends the stream, which may be an exception thrown by
+     * the entry handler. Without one, the failure goes to the context's exception handler.
+     */
+    @Override
+    public TopicTaker exceptionHandler(@Nullable Handler<Throwable> handler) {
+        stream.exceptionHandler(handler);
+        return this;
+    }
+
+    @Override
+    public <R, A> Future<R> collect(Collector<Buffer, A, R> collector) {
+        return stream.collect(collector);
+    }
+
+    /**
+     * Sets the handler for the number of entries that retention removed before any taker got them.
+     * It is called just before the first remaining entry. If several takers have such a handler,
+     * only one of them is notified.
+     */
+    public TopicTaker missedHandler(@Nullable Handler<Long> handler) {
+        missedHandler = handler;
+        return this;
+    }
+
+    private final class Gets implements PullStream.Source<Buffer> {
+
+        @Override
+        public Future<List<Buffer>> pull(long demand) {
+            int entries = (int) Math.min(demand, options.getEntriesMax());
+            Future<List<Buffer>> taken =
+                    missedHandler == null ? take(entries) : takeCounted(entries);
+            return taken.compose(some -> some.isEmpty() ? atEnd() : Future.succeededFuture(some));
         }
-        if (!taking && buffer.isEmpty() && buffer.demand() > 0) {
-            take();
+
+        @Override
+        public boolean redelivers() {
+            return false;
         }
-    }
 
-    private void take() {
-        taking = true;
-        int entries = (int) Math.min(buffer.demand(), options.getEntriesMax());
-        (missedHandler == null
-                        ? client.getBatch(topic, entries, options.bytesMax())
-                        : takeCounted(entries))
-                .onComplete(this::onTaken, this::onFailure);
-    }
-
-    /** A server that does not know the request keeps everything, or tells nobody. */
-    private Future<List<Buffer>> takeCounted(int entries) {
-        var command = new Command.GetCounted(topic, entries, options.bytesMax());
-        return client.send(command)
-                .compose(
-                        reply -> {
-                            if (reply instanceof Reply.Entries some) {
-                                tellMissed(some.entries().get(0).getLong(0));
-                                return Future.succeededFuture(
-                                        some.entries().subList(1, some.entries().size()));
-                            }
-                            if (!(reply instanceof Reply.Err err)) {
-                                return Future.succeededFuture(List.of());
-                            }
-                            WalrusClientException refused =
-                                    WalrusClientException.refused(command, err);
-                            return UnsupportedVerb.isCauseOf(refused)
-                                    ? client.getBatch(topic, entries, options.bytesMax())
-                                    : Future.failedFuture(refused);
-                        });
-    }
-
-    private void tellMissed(long missed) {
-        if (missed > 0 && !finished && missedHandler != null) {
-            missedHandler.handle(missed);
+        private Future<List<Buffer>> take(int entries) {
+            return client.getBatch(topic, entries, options.bytesMax());
         }
-    }
 
-    private void onTaken(List<Buffer> entries) {
-        retries = 0;
-        if (!entries.isEmpty()) {
-            taking = false;
-            buffer.add(entries);
-            advance();
-        } else if (options.isEndingAtEnd()) {
-            finish(null);
-        } else {
-            client.waitForShared(topic, WAIT_MILLIS)
-                    .onComplete(ready -> takeAgain(), this::onFailure);
+        /** Falls back to a plain request on a server that does not count removed entries. */
+        private Future<List<Buffer>> takeCounted(int entries) {
+            var command = new Command.GetCounted(topic, entries, options.bytesMax());
+            return client.send(command)
+                    .compose(
+                            reply -> {
+                                if (reply instanceof Reply.Entries some) {
+                                    reportMissed(some.entries().get(0).getLong(0));
+                                    return Future.succeededFuture(
+                                            some.entries().subList(1, some.entries().size()));
+                                }
+                                if (!(reply instanceof Reply.Err err)) {
+                                    return Future.succeededFuture(List.of());
+                                }
+                                WalrusClientException refused =
+                                        WalrusClientException.refused(command, err);
+                                return UnsupportedVerb.isCauseOf(refused)
+                                        ? take(entries)
+                                        : Future.failedFuture(refused);
+                            });
         }
-    }
 
-    private void takeAgain() {
-        taking = false;
-        advance();
-    }
-
-    private void onFailure(Throwable failure) {
-        if (WalrusClientException.mayRetry(failure) && retries++ < RETRIES_MAX) {
-            vertx.setTimer(RETRY_MILLIS, timer -> takeAgain());
-        } else {
-            finish(failure);
+        /** A handler that throws must not lose the entries that came with the count. */
+        private void reportMissed(long missed) {
+            Handler<Long> current = missedHandler;
+            if (missed > 0 && current != null && !stream.isStopped()) {
+                try {
+                    current.handle(missed);
+                } catch (Throwable thrown) {
+                    stream.failAfterBuffer(thrown);
+                }
+            }
         }
-    }
 
-    private void finish(Throwable failure) {
-        if (!finished) {
-            finished = true;
-            buffer.end(failure);
+        private Future<List<Buffer>> atEnd() {
+            if (options.isEndingAtEnd() || stream.isStopped()) {
+                stream.exhaust();
+                return Future.succeededFuture(List.of());
+            }
+            return client.waitForShared(topic, WAIT_MILLIS).map(ready -> List.of());
         }
     }
 }

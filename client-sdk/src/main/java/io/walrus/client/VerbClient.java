@@ -42,7 +42,7 @@ final class VerbClient implements WalrusClient {
     }
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
-        Context eventLoop = UndeployHook.eventLoopOf(vertx.getOrCreateContext());
+        Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         var transport = TcpTransport.create(vertx, eventLoop, options);
         if (!options.isStoredOnce()) {
             return new VerbClient(vertx, transport);

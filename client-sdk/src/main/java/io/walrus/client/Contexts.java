@@ -1,0 +1,127 @@
+package io.walrus.client;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.CloseFuture;
+import io.vertx.core.internal.ContextInternal;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operations on contexts that Vert.x's own clients use, but that its public API lacks. Only this
+ * class and {@link UndeployHook} import internal packages of Vert.x.
+ */
+final class Contexts {
+
+    private Contexts() {}
+
+    /**
+     * Returns the event loop of a context, for work that must continue while the context's own
+     * thread is blocked. It belongs to the same verticle and has no context-local data.
+     */
+    static Context eventLoopOf(Context context) {
+        ContextInternal root = ((ContextInternal) context).unwrap();
+        return root.isEventLoopContext()
+                ? root
+                : root.toBuilder().withThreadingModel(ThreadingModel.EVENT_LOOP).build();
+    }
+
+    /** Returns a context on the same event loop whose resources Vert.x does not close by itself. */
+    static Context detached(Context context) {
+        return ((ContextInternal) context).toBuilder().withCloseFuture(new CloseFuture()).build();
+    }
+
+    /** Returns a context that runs on the same thread, with empty context-local data of its own. */
+    static Context duplicate(Context context) {
+        return ((ContextInternal) context).unwrap().duplicate();
+    }
+
+    /**
+     * Whether the caller runs on the context's own thread. Comparing with {@link
+     * Vertx#currentContext} is not enough, because that also matches inside {@code
+     * executeBlocking}.
+     */
+    static boolean isCurrent(Context context) {
+        return ((ContextInternal) context).isRunningOnContext();
+    }
+
+    /** Runs a task on a context: immediately if the caller is on it, and otherwise later. */
+    static void run(Context context, Runnable task) {
+        if (isCurrent(context)) {
+            task.run();
+        } else {
+            post(context, task);
+        }
+    }
+
+    /**
+     * Queues a task on a context. If the context's threads are gone, as after undeploying a
+     * verticle with its own worker pool, the task runs on the calling thread so that its futures
+     * still complete.
+     */
+    static void post(Context context, Runnable task) {
+        try {
+            context.runOnContext(turn -> task.run());
+        } catch (RejectedExecutionException shutDown) {
+            task.run();
+        }
+    }
+
+    /** Runs a task on this thread with the given context as the current one. */
+    static void dispatch(Context context, Runnable task) {
+        ((ContextInternal) context).dispatch(task);
+    }
+
+    /**
+     * Makes a call on this thread as if from the given context, which then receives the replies to
+     * its requests and owns the resources it creates.
+     */
+    static <T> T callFrom(Context context, Supplier<T> call) {
+        var internal = (ContextInternal) context;
+        ContextInternal previous = internal.beginDispatch();
+        try {
+            return call.get();
+        } finally {
+            internal.endDispatch(previous);
+        }
+    }
+
+    /** Returns a future with the same result that completes on the caller's context, if any. */
+    static <T> Future<T> onCaller(Future<T> future) {
+        return on(Vertx.currentContext(), future);
+    }
+
+    /** Returns a future with the same result that completes on the context, if there is one. */
+    static <T> Future<T> on(@Nullable Context context, Future<T> future) {
+        if (context == null || future.isComplete()) {
+            return future;
+        }
+        Promise<T> promise = Promise.promise();
+        future.onComplete(result -> run(context, () -> promise.handle(result)));
+        return promise.future();
+    }
+
+    /**
+     * Runs a task on a context after a delay, and returns the timer's id. Unlike {@link
+     * Vertx#setTimer}, the timer outlives the verticle, so that cleanup can use it.
+     */
+    static long after(Context context, long millis, Runnable task) {
+        return ((ContextInternal) context).setTimer(Math.max(1, millis), id -> task.run());
+    }
+
+    /** Returns a future that succeeds on the context after a delay. */
+    static Future<Void> delay(Context context, long millis) {
+        Promise<Void> elapsed = Promise.promise();
+        after(context, millis, elapsed::complete);
+        return elapsed.future();
+    }
+
+    /** Passes a failure to the exception handler of the context or of Vert.x, or else logs it. */
+    static void report(Context context, Throwable failure) {
+        ((ContextInternal) context).reportException(failure);
+    }
+}

@@ -1,0 +1,328 @@
+package io.walrus.client;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.walrus.client.WalrusClientException.Kind;
+import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collector;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code ReadStream} behaviour that readers, takers and group streams share: demand, handlers,
+ * a buffer of one batch, and the end of the stream.
+ *
+ * <p>The setters, {@link #pause} and {@link #fetch} may be called from any thread and take effect
+ * before the next entry. Everything else runs on the stream's context.
+ */
+final class PullStream<T> implements PullLoop.Owner<T> {
+
+    /** Where the entries come from. It is called on the stream's context. */
+    interface Source<T> {
+
+        /** Requests the next batch. The demand is at least 1. */
+        Future<List<T>> pull(long demand);
+
+        /** Called when the handler has returned normally. */
+        default void onHandled(T entry) {}
+
+        /** Called when the handler has thrown. */
+        default void onHandlerFailed(T entry, Throwable failure) {}
+
+        /** Whether buffered entries that the stream drops can be read again later. */
+        default boolean redelivers() {
+            return true;
+        }
+
+        /** Called once, when no handler is running any more. Completes when cleanup is done. */
+        default Future<?> close() {
+            return Future.succeededFuture();
+        }
+    }
+
+    private final Context context;
+    private final String name;
+    private final RetryPolicy policy;
+    private final Source<T> source;
+    private final PullLoop<T> loop;
+    private final UndeployHook undeployHook;
+    private final Promise<Void> closed = Promise.promise();
+
+    private final AtomicLong demand = new AtomicLong(Long.MAX_VALUE);
+    private volatile @Nullable Handler<T> handler;
+    private volatile @Nullable Handler<Throwable> exceptionHandler;
+    private volatile @Nullable Handler<Void> endHandler;
+
+    /** The handler was set to null. The stream ends silently. */
+    private volatile boolean isCancelled;
+
+    /** The failure that ends the stream without delivering its buffer. */
+    private volatile @Nullable Throwable abortCause;
+
+    private final Deque<T> buffer = new ArrayDeque<>();
+    private boolean isStarted;
+    private boolean isDelivering;
+    private boolean isDeliveryQueued;
+
+    /** Nothing more is requested, and the stream ends once its buffer is empty. */
+    private boolean isExhausted;
+
+    private boolean isClosing;
+    private @Nullable Throwable failure;
+
+    /** The stream has ended, but the handler for that outcome has not been set yet. */
+    private boolean owesOutcome;
+
+    PullStream(Context context, String name, RetryPolicy policy, Source<T> source) {
+        this.context = context;
+        this.name = name;
+        this.policy = policy;
+        this.source = source;
+        this.loop = new PullLoop<>(context, name, policy, this);
+        this.undeployHook = UndeployHook.ofConsumer(context, this::onUndeploy);
+    }
+
+    void handler(@Nullable Handler<T> newHandler) {
+        if (newHandler == null) {
+            isCancelled = true;
+        }
+        handler = newHandler;
+        wake();
+    }
+
+    void exceptionHandler(@Nullable Handler<Throwable> newHandler) {
+        exceptionHandler = newHandler;
+        wake();
+    }
+
+    void endHandler(@Nullable Handler<Void> newHandler) {
+        endHandler = newHandler;
+        wake();
+    }
+
+    void pause() {
+        demand.set(0);
+    }
+
+    void fetch(long amount) {
+        if (amount < 0) {
+            throw new IllegalArgumentException("the amount must be at least 0, got " + amount);
+        }
+        demand.updateAndGet(old -> old + amount < 0 ? Long.MAX_VALUE : old + amount);
+        wake();
+    }
+
+    /**
+     * Replaces the default of {@code ReadStream}, which sets its exception handler last and could
+     * therefore mistake an early failure for the end of the stream.
+     */
+    <R, A> Future<R> collect(Collector<T, A, R> collector) {
+        Promise<A> collected = Promise.promise();
+        A container = collector.supplier().get();
+        exceptionHandler(collected::tryFail);
+        endHandler(end -> collected.tryComplete(container));
+        handler(entry -> collector.accumulator().accept(container, entry));
+        return Contexts.onCaller(collected.future().map(collector.finisher()));
+    }
+
+    /** Ends the stream with a failure and drops its buffer. Any thread may call this. */
+    void abort(Throwable cause) {
+        if (abortCause == null) {
+            abortCause = cause;
+        }
+        wake();
+    }
+
+    /** Tells the stream that the batch being pulled is its last. */
+    void exhaust() {
+        isExhausted = true;
+    }
+
+    boolean isStopped() {
+        return isClosing || isCancelled || abortCause != null;
+    }
+
+    @Override
+    public @Nullable Future<List<T>> pull() {
+        long wanted = demand.get();
+        boolean isReady = wanted > 0 && buffer.isEmpty() && !isDelivering;
+        return isReady && !isExhausted && !isStopped() ? source.pull(wanted) : null;
+    }
+
+    @Override
+    public void onEntries(List<T> entries) {
+        if (!isClosing) {
+            buffer.addAll(entries);
+            advance();
+        }
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+        if (!isClosing) {
+            failAfterBuffer(cause);
+            advance();
+        }
+    }
+
+    @Override
+    public void onStall(Throwable cause) {
+        // The other streams give up eventually, and then report the failure.
+        if (policy.scope() == RetryPolicy.Scope.GROUP) {
+            PullLoop.LOGGER.log(
+                    Level.WARNING,
+                    () ->
+                            "The %s gets no entries and keeps retrying: %s"
+                                    .formatted(name, cause.getMessage()));
+        }
+    }
+
+    private Future<?> onUndeploy() {
+        abort(
+                WalrusClientException.notSent(
+                        Kind.CLOSED, "the " + name + " was closed with its verticle", null));
+        return closed.future();
+    }
+
+    private void wake() {
+        Contexts.run(context, this::advance);
+    }
+
+    /** Delivers what is demanded, and then requests more or ends the stream. */
+    private void advance() {
+        if (isDelivering) {
+            return;
+        }
+        if (isClosing) {
+            signalLateHandler();
+            return;
+        }
+        if (!isStarted && handler != null && !isStopped()) {
+            isStarted = true;
+            undeployHook.register();
+            advance();
+            return;
+        }
+        deliver();
+        if (isStopped() || (isExhausted && buffer.isEmpty() && !loop.isInFlight())) {
+            close();
+        } else if (isStarted) {
+            loop.run();
+        }
+    }
+
+    private void deliver() {
+        while (!isDeliveryQueued && !buffer.isEmpty()) {
+            Handler<T> current = handler;
+            if (current == null || isStopped() || !consumeDemand()) {
+                return;
+            }
+            deliver(current, buffer.remove());
+            if (!context.isEventLoopContext() && !buffer.isEmpty()) {
+                // A handler that blocks must not delay commits and undeployment for a whole batch.
+                isDeliveryQueued = true;
+                Contexts.post(
+                        context,
+                        () -> {
+                            isDeliveryQueued = false;
+                            advance();
+                        });
+            }
+        }
+    }
+
+    private boolean consumeDemand() {
+        return demand.get() == Long.MAX_VALUE
+                || demand.getAndUpdate(old -> old == 0 || old == Long.MAX_VALUE ? old : old - 1)
+                        > 0;
+    }
+
+    private void deliver(Handler<T> current, T entry) {
+        isDelivering = true;
+        try {
+            current.handle(entry);
+            source.onHandled(entry);
+        } catch (Throwable thrown) {
+            source.onHandlerFailed(entry, thrown);
+            failAfterBuffer(thrown);
+            if (source.redelivers()) {
+                buffer.clear();
+            }
+        } finally {
+            isDelivering = false;
+        }
+    }
+
+    /** Requests nothing more, and ends the stream with a failure once its buffer is empty. */
+    @SuppressWarnings("ReferenceEquality") // A throwable cannot suppress itself.
+    void failAfterBuffer(Throwable cause) {
+        isExhausted = true;
+        if (failure == null) {
+            failure = cause;
+        } else if (failure != cause) {
+            failure.addSuppressed(cause);
+        }
+    }
+
+    /** The outcome is signalled after cleanup, so that its handler can open a new stream. */
+    private void close() {
+        isClosing = true;
+        buffer.clear();
+        loop.stop();
+        source.close().onComplete(done -> Contexts.run(context, this::signalEnd));
+    }
+
+    private void signalEnd() {
+        undeployHook.cancel();
+        Throwable cause = failure != null ? failure : isCancelled ? null : abortCause;
+        failure = cause;
+        boolean isEndWanted = !isCancelled;
+        try {
+            if (cause != null) {
+                signalFailure(cause);
+            }
+            Handler<Void> onEnd = endHandler;
+            if (onEnd != null && isEndWanted) {
+                Contexts.dispatch(context, () -> onEnd.handle(null));
+            } else if (cause == null) {
+                owesOutcome = true;
+            }
+        } finally {
+            closed.complete();
+        }
+    }
+
+    private void signalFailure(Throwable cause) {
+        Handler<Throwable> onFailure = exceptionHandler;
+        if (onFailure != null) {
+            Contexts.dispatch(context, () -> onFailure.handle(cause));
+            return;
+        }
+        owesOutcome = true;
+        if (!WalrusClientException.isClosed(cause)) {
+            Contexts.report(context, cause);
+        }
+    }
+
+    /** A caller on another thread may set its handlers after a short stream has ended. */
+    private void signalLateHandler() {
+        if (!owesOutcome || isCancelled) {
+            return;
+        }
+        Throwable cause = failure;
+        Handler<Throwable> onFailure = exceptionHandler;
+        Handler<Void> onEnd = endHandler;
+        if (cause != null && onFailure != null) {
+            owesOutcome = false;
+            onFailure.handle(cause);
+        } else if (cause == null && onEnd != null) {
+            owesOutcome = false;
+            onEnd.handle(null);
+        }
+    }
+}
