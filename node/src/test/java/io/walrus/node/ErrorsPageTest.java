@@ -8,19 +8,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The page for operators says what to do about every error. */
+/** The troubleshooting page says what to do about every error. */
 class ErrorsPageTest {
 
     private static String page() throws IOException {
         return Files.readString(
                 Path.of(System.getProperty("walrus.root", ".."))
-                        .resolve("node/docs/operations.md"));
+                        .resolve("node/docs/troubleshooting.md"));
     }
 
     @Test
     void everyErrorThatANodeAnswersIsExplained() throws IOException {
         String page = page();
-        String table = page.substring(page.indexOf("## Errors"));
+        String table = page.substring(page.indexOf("## Error codes"));
 
         assertThat(ErrorCode.values())
                 .filteredOn(code -> code != ErrorCode.UNRECOGNISED)

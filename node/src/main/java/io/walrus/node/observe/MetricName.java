@@ -11,147 +11,165 @@ enum MetricName {
             Type.COUNTER,
             "",
             "Entries that this node acknowledged as a leader"),
-    APPENDED_BYTES("appended", Type.COUNTER, "bytes", "Payload bytes of them"),
+    APPENDED_BYTES(
+            "appended",
+            Type.COUNTER,
+            "bytes",
+            "Payload bytes that this node acknowledged as a leader"),
     REPEATED_ENTRIES(
             "appended.repeats",
             Type.COUNTER,
             "",
-            "Numbered entries that came again and were not stored twice; they count as appended once"),
+            "Duplicate entries from retried idempotent appends; each entry is stored and counted"
+                    + " as appended only once"),
     APPEND(
             "append",
             Type.HISTOGRAM,
             "seconds",
-            "Time from queueing an append for storage until its ack"),
+            "Time from queueing an append for storage to acknowledging it"),
     APPENDS_FAILED(
             "appends.failed",
             Type.COUNTER,
             "",
-            "Appends that were refused or whose outcome is unknown; what goes on to the next"
-                    + " segment does not count"),
+            "Appends that were refused or whose outcome is unknown, excluding those that moved to"
+                    + " the next segment"),
     FENCED_WRITES(
             "writes.fenced",
             Type.COUNTER,
             "",
-            "Writes that the gate refused: no lease, or another epoch"),
-    SYNC("sync", Type.HISTOGRAM, "seconds", "Time of one force of a file"),
+            "Writes that were refused because the node had no lease or the epoch had changed"),
+    SYNC("sync", Type.HISTOGRAM, "seconds", "Time taken to sync one file to disk"),
     UNSYNCED_AGE(
             "unsynced.age",
             Type.GAUGE,
             "seconds",
-            "About how long the oldest acknowledged entry waits for its sync; 0 under --fsync each"),
+            "Approximate age of the oldest acknowledged entry that is not yet synced; 0 with"
+                    + " --fsync each"),
     STORAGE_FAILED(
             "storage.failed",
             Type.GAUGE,
             "",
-            "1 once a sync has failed: restart the node, look at the disk"),
-    STREAMS("log.streams", Type.GAUGE, "", "Segments and cursors that the log engine holds"),
-    LOG_SIZE("log.size", Type.GAUGE, "bytes", "Bytes of all files of the log engine"),
-    DISK_FREE("disk.free", Type.GAUGE, "bytes", "Free space on the disk under the data directory"),
+            "1 if a sync has failed, otherwise 0; check the disk and restart the node"),
+    STREAMS("log.streams", Type.GAUGE, "", "Segments and cursors stored in the log engine"),
+    LOG_SIZE("log.size", Type.GAUGE, "bytes", "Total size of the log engine's files"),
+    DISK_FREE(
+            "disk.free",
+            Type.GAUGE,
+            "bytes",
+            "Free space on the disk that holds the data directory"),
     ROLLOVERS(
             "rollovers", Type.COUNTER, "", "Segments that this node sealed because they were full"),
     ROLLOVER(
             "rollover",
             Type.HISTOGRAM,
             "seconds",
-            "From a full segment until the cluster knows its seal and the next leader"),
+            "Time from a segment becoming full until the cluster has recorded its seal and the"
+                    + " next leader"),
     LEASE_LEFT(
             "lease.left",
             Type.GAUGE,
             "seconds",
-            "How long this node may still write without a heartbeat; 0: it may not"),
+            "Time left on this node's lease; at 0, the node cannot write"),
     FORWARDED_ENTRIES(
             "forwarded.entries",
             Type.COUNTER,
             "",
-            "Entries sent on to the node that leads their topic"),
+            "Entries forwarded to the leader of their topic"),
     FORWARDED_REQUESTS(
             "forwarded.requests",
             Type.COUNTER,
             "",
-            "Requests other than appends sent on to another node"),
+            "Requests other than appends that were forwarded to another node"),
     CURSOR_LAG(
             "cursor.lag",
             Type.GAUGE,
             "",
-            "Entries that a cursor has before it; told by the topic's leader, for 1,000 cursors at"
-                    + " most; labels topic and cursor, which is (shared) for the one of GET"),
+            "Entries that a cursor has not yet read, reported by the topic's leader for up to"
+                    + " 1,000 cursors. The labels are topic and cursor; GET's cursor is named"
+                    + " (shared)"),
     GROUP_WAITING(
-            "group.waiting",
-            Type.GAUGE,
-            "",
-            "Entries of a group that no worker has; told by its coordinator, for 1,000 groups at most,"
-                    + " as all that follow; labels topic and group"),
-    GROUP_TAKEN("group.taken", Type.GAUGE, "", "Entries that workers have"),
+            "group.waiting", Type.GAUGE, "", "Entries of a group that are waiting for a worker"),
+    GROUP_TAKEN("group.taken", Type.GAUGE, "", "Entries of a group that workers currently hold"),
     GROUP_OVERDUE(
             "group.overdue",
             Type.GAUGE,
             "",
-            "Entries whose worker's time is up, and that nobody has taken again"),
+            "Entries of a group whose hold has expired and that have not been taken again"),
     GROUP_REDELIVERED(
             "group.redelivered",
             Type.GAUGE,
             "",
-            "Entries not done that were delivered more than once"),
+            "Unfinished entries of a group that have been delivered more than once"),
     GROUP_DEAD_LETTERS(
             "group.dead.letters",
             Type.GAUGE,
             "",
-            "Entries that were delivered too often and not sent back since"),
+            "Entries of a group that reached the delivery limit and have not been redriven"),
     GROUP_OLDEST_AGE(
-            "group.oldest.age", Type.GAUGE, "seconds", "Age of the oldest entry that is not done"),
+            "group.oldest.age", Type.GAUGE, "seconds", "Age of a group's oldest unfinished entry"),
     CONNECTIONS("connections", Type.GAUGE, "", "Open client connections"),
     CONNECTIONS_REFUSED(
             "connections.refused",
             Type.COUNTER,
             "",
-            "Client connections that were one too many: see connectionsMax"),
+            "Client connections refused because connectionsMax was reached"),
     CONNECTIONS_LATE(
             "connections.late",
             Type.COUNTER,
             "",
-            "Client connections that were closed because a request, the rest of a frame or the"
-                    + " taking of replies took too long"),
+            "Client connections closed because the client was idle, or too slow to send a frame"
+                    + " or read its replies"),
     MEMORY_LIMIT(
             "memory.limit",
             Type.GAUGE,
             "bytes",
-            "Share of the memory budget for each `use`: see memoryBytesMax"),
-    MEMORY_USED("memory.used", Type.GAUGE, "bytes", "Memory that is reserved for each `use`"),
+            "Size of each share of the memory budget (memoryBytesMax), by the label `use`"),
+    MEMORY_USED(
+            "memory.used",
+            Type.GAUGE,
+            "bytes",
+            "Memory currently reserved from each share, by the label `use`"),
     MEMORY_WAITING(
             "memory.waiting",
             Type.GAUGE,
             "",
-            "Connections and requests that wait for memory of each `use`"),
-    HTTP_CONNECTIONS("http.connections", Type.GAUGE, "", "Open connections of the HTTP port"),
+            "Connections and requests that are waiting for memory, by the label `use`"),
+    HTTP_CONNECTIONS("http.connections", Type.GAUGE, "", "Open HTTP connections"),
     HTTP_CONNECTIONS_REFUSED(
             "http.connections.refused",
             Type.COUNTER,
             "",
-            "HTTP connections that were one too many: see httpConnectionsMax"),
+            "HTTP connections refused because httpConnectionsMax was reached"),
     HTTP_CONNECTIONS_LATE(
             "http.connections.late",
             Type.COUNTER,
             "",
-            "HTTP connections that were closed because no whole request came in time: see"
-                    + " httpRequestMillis"),
-    TOPICS("topics", Type.GAUGE, "", "Topics of the cluster"),
+            "HTTP connections closed because no complete request arrived within httpRequestMillis"),
+    TOPICS("topics", Type.GAUGE, "", "Topics in the cluster"),
     LED_SEGMENTS("segments.led", Type.GAUGE, "", "Open segments that this node leads"),
     SEGMENTS_WITH_TOO_FEW_REPLICAS(
             "segments.underreplicated",
             Type.GAUGE,
             "",
-            "Segments of the cluster with too few replicas at live nodes; 0: all entries have their"
-                    + " replicas"),
-    MISSING_REPLICAS("replicas.missing", Type.GAUGE, "", "Replicas that these segments lack"),
+            "Segments in the cluster that have too few replicas on live nodes; 0 means that all"
+                    + " entries have their replicas"),
+    MISSING_REPLICAS(
+            "replicas.missing",
+            Type.GAUGE,
+            "",
+            "Total number of replicas missing from under-replicated segments"),
     LOST_SEGMENTS(
             "segments.lost",
             Type.GAUGE,
             "",
-            "Those of them that cannot be copied, because no node has them any more"),
+            "Under-replicated segments that cannot be copied because no node holds them"),
     COPIED_SEGMENTS(
             "segments.copying", Type.GAUGE, "", "Segments that are being copied to this node"),
     ENTRIES_TO_COPY(
-            "segments.copying.entries.left", Type.GAUGE, "", "Entries of them still to be copied"),
+            "segments.copying.entries.left",
+            Type.GAUGE,
+            "",
+            "Entries that remain to be copied to this node"),
     STALLED_SEGMENTS(
             "segments.stalled",
             Type.GAUGE,
@@ -161,23 +179,35 @@ enum MetricName {
             "clock.skew",
             Type.GAUGE,
             "seconds",
-            "How far the clock of this node is ahead of the other nodes; negative if it is behind"),
+            "How far this node's clock is ahead of the other nodes' clocks; negative if it is"
+                    + " behind"),
     REPLICATION_FACTOR(
             "replication.factor",
             Type.GAUGE,
             "",
-            "Nodes that are to have each segment, where its topic has no number of its own"),
-    LIVE_NODES("nodes.live", Type.GAUGE, "", "Nodes that the metadata leader counts as alive"),
-    RAFT_LEADER("raft.leader", Type.GAUGE, "", "Node id of the metadata leader; 0: none is known"),
-    RAFT_TERM("raft.term", Type.GAUGE, "", "Term of the metadata group"),
-    RAFT_LAST_INDEX("raft.index.last", Type.GAUGE, "", "Newest entry of this node's Raft log"),
+            "Default number of replicas per segment, for topics without a setting of their own"),
+    LIVE_NODES("nodes.live", Type.GAUGE, "", "Nodes that the metadata leader considers alive"),
+    RAFT_LEADER(
+            "raft.leader", Type.GAUGE, "", "Node id of the metadata leader, or 0 if none is known"),
+    RAFT_TERM("raft.term", Type.GAUGE, "", "Current Raft term"),
+    RAFT_LAST_INDEX(
+            "raft.index.last", Type.GAUGE, "", "Index of the last entry in this node's Raft log"),
     RAFT_APPLIED_INDEX(
-            "raft.index.applied", Type.GAUGE, "", "Newest Raft entry in this node's state"),
-    RECOVERY("recovery", Type.GAUGE, "seconds", "Time that opening the log took"),
+            "raft.index.applied",
+            Type.GAUGE,
+            "",
+            "Index of the last Raft entry that this node has applied"),
+    RECOVERY("recovery", Type.GAUGE, "seconds", "Time taken to open the log at startup"),
     RECOVERY_CUT(
-            "recovery.cut", Type.GAUGE, "bytes", "Bytes of torn tails that opening the log cut"),
+            "recovery.cut",
+            Type.GAUGE,
+            "bytes",
+            "Bytes of torn writes that were truncated when the log was opened"),
     RECOVERY_DAMAGED(
-            "recovery.damaged", Type.GAUGE, "", "Damaged places that opening the log found");
+            "recovery.damaged",
+            Type.GAUGE,
+            "",
+            "Damaged regions that were found when the log was opened");
 
     /** What a metric can be, in Prometheus' words. */
     enum Type {
@@ -206,7 +236,7 @@ enum MetricName {
 
     /** The page's table, one row for each metric. */
     static String table() {
-        var table = new StringBuilder("| metric | type | what |\n|---|---|---|\n");
+        var table = new StringBuilder("| metric | type | description |\n|---|---|---|\n");
         for (MetricName metric : values()) {
             table.append(
                     "| `%s` | %s | %s |%n"

@@ -13,11 +13,15 @@ import java.util.Locale;
  */
 public enum NodeOption {
     NODE_ID(
-            row("nodeId", Kind.NUMBER, 1, "Id of this node in the cluster, from 1")
+            row("nodeId", Kind.NUMBER, 1, "Unique id of this node in the cluster, 1 or higher")
                     .range("node id", 1, Integer.MAX_VALUE, "1 or more")
                     .flag("ID", "--node-id")),
     DATA_DIR(
-            row("dataDir", Kind.PATH, "./data", "Directory for all files")
+            row(
+                            "dataDir",
+                            Kind.PATH,
+                            "./data",
+                            "Directory in which the node stores all of its files")
                     .flag("DIR", "--data-dir")
                     .variable("WALRUS_DATA_DIR")),
     INSTANCE_KEY(
@@ -25,32 +29,32 @@ public enum NodeOption {
                             "instanceKey",
                             Kind.TEXT,
                             "",
-                            "Subdirectory of the data directory, for several nodes that share one")
+                            "Subdirectory to use when several nodes share one data directory")
                     .variable("WALRUS_INSTANCE_KEY")),
     CLIENT_PORT(
-            row("clientPort", Kind.PORT, 8080, "Port for clients; 0 picks a free one")
+            row("clientPort", Kind.PORT, 8080, "Port to listen on for clients; 0 picks a free port")
                     .portOrNone("client port")
                     .flag("PORT", "--client-port", "--port")),
     CLIENT_HOST(
-            row("clientHost", Kind.TEXT, "127.0.0.1", "Address for clients")
+            row("clientHost", Kind.TEXT, "127.0.0.1", "Address to listen on for clients")
                     .flag("HOST", "--client-host")),
     HTTP_PORT(
             row(
                             "httpPort",
                             Kind.PORT,
                             -1,
-                            "Port for metrics, health and the console page; 0 picks a free one")
+                            "Port for metrics, health checks and the console; 0 picks a free port")
                     .portOrNone("HTTP port")
                     .flag("PORT", "--http-port")),
     HTTP_HOST(
-            row("httpHost", Kind.TEXT, "127.0.0.1", "Address for HTTP")
+            row("httpHost", Kind.TEXT, "127.0.0.1", "Address to listen on for HTTP")
                     .flag("HOST", "--http-host")),
     HTTP_TLS(
             row(
                             "httpTls",
                             Kind.SWITCH,
                             false,
-                            "HTTPS at the HTTP port, with the certificate of the client port")
+                            "Serve HTTPS on the HTTP port, using the client port's certificate")
                     .unset("plain HTTP")
                     .flag("", "--http-tls")),
     HTTP_CONNECTIONS_MAX(
@@ -58,35 +62,45 @@ public enum NodeOption {
                     "httpConnectionsMax",
                     Kind.NUMBER,
                     256,
-                    "Open HTTP connections; further ones get status 503 and are closed")),
+                    "Maximum number of open HTTP connections; additional ones get status"
+                            + " 503 and are closed")),
     HTTP_REQUEST_MILLIS(
             row(
                     "httpRequestMillis",
                     Kind.MILLIS,
                     120_000L,
-                    "Time for a whole HTTP request, and without progress of its answer; then the"
-                            + " connection is closed")),
+                    "Maximum time to receive an HTTP request, or for a response to make"
+                            + " no progress, before the connection is closed")),
     RAFT_PORT(
-            row("raftPort", Kind.PORT, 6000, "Port for the other nodes; 0 picks a free one")
+            row(
+                            "raftPort",
+                            Kind.PORT,
+                            6000,
+                            "Port to listen on for Raft traffic from other nodes; 0 picks a free"
+                                    + " port")
                     .range("raft port", 0, 65_535, "0 to 65535")
                     .flag("PORT", "--raft-port")),
     RAFT_HOST(
-            row("raftHost", Kind.TEXT, "127.0.0.1", "Address for the other nodes")
+            row(
+                            "raftHost",
+                            Kind.TEXT,
+                            "127.0.0.1",
+                            "Address to listen on for Raft traffic from other nodes")
                     .flag("HOST", "--raft-host")),
     RAFT_ADVERTISE_HOST(
             row(
                             "raftAdvertiseHost",
                             Kind.TEXT,
                             "",
-                            "Address at which the other nodes reach this one")
-                    .unset("the raft host and port")
+                            "Address that other nodes use to reach this node's Raft port")
+                    .unset("the Raft host and port")
                     .flag("HOST[:PORT]", "--raft-advertise-host")),
     CLIENT_ADVERTISE(
             row(
                             "clientAdvertise",
                             Kind.TEXT,
                             "",
-                            "Address at which the other nodes reach the client port")
+                            "Address that other nodes use to reach this node's client port")
                     .unset("the client host and port")
                     .flag("HOST:PORT", "--client-advertise")),
     JOIN(
@@ -94,7 +108,8 @@ public enum NodeOption {
                             "join",
                             Kind.LIST,
                             List.of(),
-                            "Join the cluster of that node; without it an empty directory founds a"
+                            "Raft addresses of members of the cluster to join; without this"
+                                    + " option, a node with an empty data directory creates a new"
                                     + " cluster")
                     .flag("HOST:RAFTPORT", "--join", "--initial-peer")),
     CLUSTER_SECRET(
@@ -102,36 +117,36 @@ public enum NodeOption {
                             "clusterSecret",
                             Kind.TEXT,
                             "",
-                            "Secret that all nodes of the cluster share; required with tokens, and"
-                                    + " for a raft host beyond the loopback address")
+                            "Secret shared by all nodes of the cluster; required if tokens are"
+                                    + " used or the Raft host is not a loopback address")
                     .variable("WALRUS_CLUSTER_SECRET")),
     ALLOW_INSECURE(
             row(
                     "allowInsecure",
                     Kind.SWITCH,
                     false,
-                    "Let the raft port listen beyond the loopback address without a secret")),
+                    "Allow the Raft port to listen on a non-loopback address without a"
+                            + " cluster secret")),
     FSYNC(
             row(
                             "fsync",
                             Kind.TEXT,
                             "each",
-                            "What an ack promises: each (on disk), none, window:<ms> or <ms>")
+                            "When entries are synced to disk: each (before they are"
+                                    + " acknowledged), <ms> (in the background, at that"
+                                    + " interval), window:<ms> (by the first append after that"
+                                    + " interval), or none (left to the operating system)")
                     .flag("POLICY", "--fsync")),
     STORAGE(
             row(
                             "storage",
                             Kind.TEXT,
                             "auto",
-                            "How the log reads and writes its files: mapped, channel, io-uring, or"
-                                    + " auto for the fastest; 'walrus doctor' tells which work")
+                            "I/O backend of the log: mapped, channel, io-uring, or auto for the"
+                                    + " fastest; 'walrus doctor' shows which are available")
                     .flag("BACKEND", "--storage")),
     TOPICS_MAX(
-            row(
-                            "topicsMax",
-                            Kind.NUMBER,
-                            100_000,
-                            "Create no topic when the cluster has so many already")
+            row("topicsMax", Kind.NUMBER, 100_000, "Maximum number of topics in the cluster")
                     .range("topic limit", 1, Integer.MAX_VALUE, "1 topic or more")
                     .flag("N", "--topics-max")),
     READS(
@@ -139,45 +154,49 @@ public enum NodeOption {
                             "reads",
                             Kind.TEXT,
                             "at-most-once",
-                            "What GET promises about a node that dies: at-most-once (no entry"
-                                    + " twice, one may be skipped) or at-least-once (none skipped,"
-                                    + " some may come twice); 'walrus topic reads' sets it for one"
-                                    + " topic")
+                            "How GET behaves when a node dies: at-most-once (never repeats an"
+                                    + " entry) or at-least-once (faster, but may repeat entries)."
+                                    + " Both can skip an entry whose reply is lost, so use a"
+                                    + " group or a named cursor for at-least-once processing."
+                                    + " 'walrus topic reads' sets the rule for one topic")
                     .flag("RULE", "--reads")),
     TLS_CERT(
             row(
                             "tlsCert",
                             Kind.PATH,
                             "",
-                            "Certificate (PEM) of the client port, which then speaks TLS only")
+                            "Certificate (PEM) for the client port, which then accepts only TLS"
+                                    + " connections")
                     .flag("FILE", "--tls-cert")),
     TLS_KEY(
-            row("tlsKey", Kind.PATH, "", "Key (PEM, not encrypted) of that certificate")
+            row("tlsKey", Kind.PATH, "", "Unencrypted private key (PEM) for the TLS certificate")
                     .flag("FILE", "--tls-key")),
     TLS_CA(
             row(
                             "tlsCa",
                             Kind.PATH,
                             "",
-                            "Authority (PEM) whose certificates clients and other nodes must show")
-                    .unset("clients show none, all nodes share one certificate")
+                            "Certificate authority (PEM) for mutual TLS; clients and other nodes"
+                                    + " must present a certificate that it issued")
+                    .unset("no client certificates; all nodes share one certificate")
                     .flag("FILE", "--tls-ca")),
     TOKENS_FILE(
             row(
                             "tokensFile",
                             Kind.PATH,
                             "",
-                            "Clients need a token of this file, which is read again when it"
-                                    + " changes; 'walrus token' makes one")
-                    .unset("clients need none")
+                            "File of tokens that clients must authenticate with; it is reloaded"
+                                    + " when it changes. 'walrus token' creates a token")
+                    .unset("no authentication")
                     .flag("FILE", "--tokens")),
     REPLICAS(
             row(
                             "replicas",
                             Kind.NUMBER,
                             3,
-                            "Nodes that have each segment, as far as there are so many; for a"
-                                    + " cluster that this node founds")
+                            "Number of nodes that store each segment, limited by the size of the"
+                                    + " cluster; applies only when this node creates a new"
+                                    + " cluster")
                     .range("replicas", 1, 7, "1 to 7")
                     .flag("N", "--replicas")),
     SEGMENT_ENTRIES_MAX(
@@ -185,7 +204,7 @@ public enum NodeOption {
                             "segmentEntriesMax",
                             Kind.NUMBER,
                             1_000_000L,
-                            "Entries after which a segment is rolled over")
+                            "Number of entries at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 entry or more")
                     .variable("WALRUS_MAX_SEGMENT_ENTRIES")),
     SEGMENT_BYTES_MAX(
@@ -193,7 +212,7 @@ public enum NodeOption {
                             "segmentBytesMax",
                             Kind.BYTES,
                             1L << 30,
-                            "Bytes of payload after which a segment is rolled over")
+                            "Total payload size at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 byte or more")
                     .variable("WALRUS_MAX_SEGMENT_BYTES")),
     MONITOR_MILLIS(
@@ -201,7 +220,7 @@ public enum NodeOption {
                             "monitorMillis",
                             Kind.MILLIS,
                             10_000L,
-                            "Time between two checks for segments to roll over")
+                            "Interval between checks for segments to roll over or remove")
                     .range("monitor interval", 10, Long.MAX_VALUE, "10 ms or more")
                     .variable("WALRUS_MONITOR_CHECK_MS")),
     RPC_TIMEOUT_MILLIS(
@@ -209,36 +228,44 @@ public enum NodeOption {
                             "rpcTimeoutMillis",
                             Kind.MILLIS,
                             5_000L,
-                            "Time that a request waits for a leader or for the cluster's decision")
+                            "Maximum time that a request waits for a leader or for a metadata"
+                                    + " change to commit")
                     .range("RPC time-out", 1, Long.MAX_VALUE, "1 ms or more")
                     .variable("WALRUS_RPC_TIMEOUT_MS")),
-    FRAME_BYTES_MAX(row("frameBytesMax", Kind.BYTES, 1 << 20, "Longest request, up to 64 MiB")),
+    FRAME_BYTES_MAX(
+            row(
+                    "frameBytesMax",
+                    Kind.BYTES,
+                    1 << 20,
+                    "Maximum size of a request; can be raised to 64 MiB")),
     CONNECTIONS_MAX(
             row(
                     "connectionsMax",
                     Kind.NUMBER,
                     10_000,
-                    "Open client connections; further ones get BUSY and are closed")),
+                    "Maximum number of open client connections; additional ones get BUSY"
+                            + " and are closed")),
     IN_FLIGHT_REQUESTS_MAX(
             row(
                     "inFlightRequestsMax",
                     Kind.NUMBER,
                     10_000,
-                    "Unanswered requests of a connection; beyond it the node stops reading from"
-                            + " the connection")),
+                    "Maximum number of unanswered requests per connection; at the limit,"
+                            + " the node stops reading from the connection")),
     IN_FLIGHT_BYTES_MAX(
             row(
                     "inFlightBytesMax",
                     Kind.BYTES,
                     16 << 20,
-                    "Unanswered bytes of a connection; beyond it the node stops reading from the"
-                            + " connection")),
+                    "Maximum total size of unanswered requests per connection; at the"
+                            + " limit, the node stops reading from the connection")),
     MEMORY_BYTES_MAX(
             row(
                             "memoryBytesMax",
                             Kind.BYTES,
                             0L,
-                            "Memory for the requests, replies and read-ahead of all connections together")
+                            "Total memory budget for the requests, replies and read-ahead of all"
+                                    + " connections")
                     .unset("a third of the heap")
                     .range(
                             "memory budget",
@@ -250,20 +277,22 @@ public enum NodeOption {
                     "idleMillis",
                     Kind.MILLIS,
                     600_000L,
-                    "Time without a request after which a connection is closed; 0 is never")),
+                    "Time after which an idle connection is closed; 0 disables the" + " timeout")),
     FRAME_MILLIS(
             row(
                     "frameMillis",
                     Kind.MILLIS,
                     30_000L,
-                    "Time in which a request must arrive whole; then its connection is closed")),
+                    "Maximum time to receive a complete request before the connection is"
+                            + " closed")),
     SLOW_READER_MILLIS(
             row(
                     "slowReaderMillis",
                     Kind.MILLIS,
                     30_000L,
-                    "Time after which a connection is closed whose client reads no replies")),
-    STORAGE_WORKERS(row("storageWorkers", Kind.NUMBER, 4, "Threads of the storage pool"));
+                    "Time after which a connection is closed if its client does not read"
+                            + " replies")),
+    STORAGE_WORKERS(row("storageWorkers", Kind.NUMBER, 4, "Number of threads in the storage pool"));
 
     /** What a value is; numbers are of the default's type. */
     public enum Kind {

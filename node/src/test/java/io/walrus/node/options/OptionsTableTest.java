@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class OptionsTableTest {
 
     private static final Path PAGE =
-            Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "operations.md");
+            Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "configuration.md");
 
     @Test
     void tableInTheDocumentationIsThatOfTheRows() throws IOException {
