@@ -12,10 +12,11 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "reads",
         description = {
-            "Set what GET promises about a node that dies.",
-            "at-most-once (no entry twice, one may be skipped),",
-            "at-least-once (none skipped, some may come twice),",
-            "as-node (what the nodes were told by --reads)."
+            "Set how GET behaves when a node dies.",
+            "at-most-once never repeats an entry. at-least-once is faster, but may repeat"
+                    + " entries. as-node uses each node's --reads option.",
+            "Every rule can skip an entry whose reply is lost. For at-least-once processing,"
+                    + " use a group or a named cursor."
         },
         mixinStandardHelpOptions = true)
 final class TopicReadsCommand implements Runnable {
