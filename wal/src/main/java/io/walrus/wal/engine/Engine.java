@@ -38,6 +38,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -410,7 +411,11 @@ public final class Engine {
         streams.values().forEach(streamCursors::awaitMoves);
         closeAll(failures, cursors, catalog, journal == null ? null : journal::close, lock);
         if (unfinished != null && !heardBefore) {
-            throw unfinished;
+            // STOPPED means that another thread hit the failure first, which the caller has not
+            // seen.
+            throw unfinished.kind() == WalException.Kind.STOPPED
+                    ? health.fail(Objects.requireNonNullElse(unfinished.getCause(), unfinished))
+                    : unfinished;
         }
         if (failures.getSuppressed().length > 0 && !heardBefore) {
             throw DiskErrors.of("close the log", options.directory(), told(failures));
