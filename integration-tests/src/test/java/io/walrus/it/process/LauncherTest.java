@@ -1,14 +1,18 @@
 package io.walrus.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -18,6 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The script beside the jar: the same command line, sooner. */
 class LauncherTest {
+
+    private static final Path STRACE = Path.of("/usr/bin/strace");
+    private static final Path BUSYBOX = Path.of("/usr/bin/busybox");
 
     @TempDir private Path cache;
 
@@ -35,6 +42,84 @@ class LauncherTest {
         assertThat(usage.err()).startsWith("walrus: ").hasLineCount(2);
         assertThat(walrus("doctor", "--millis", "0").exitCode()).isEqualTo(2);
         assertThat(cached()).hasSize(1);
+    }
+
+    @Test
+    @Tag("slow")
+    void archiveIsMadeWithoutAConnection() throws IOException {
+        assumeTrue(Files.isExecutable(STRACE), "needs strace");
+        Path trace = cache.resolve("trace");
+
+        // strace ends with the last child, which is the one that makes the archive.
+        WalrusJar.Result traced =
+                run(
+                        List.of(
+                                STRACE.toString(),
+                                "-f",
+                                "--seccomp-bpf",
+                                "-e",
+                                "trace=connect,execve",
+                                "-s",
+                                "200",
+                                "-o",
+                                trace.toString()),
+                        "--version");
+        assumeTrue(traced.exitCode() == 0, "needs permission to trace");
+
+        assertThat(cached()).singleElement().asString().endsWith(".jsa");
+        assertThat(Files.readString(trace))
+                .contains("ArchiveClassesAtExit")
+                .doesNotContain("AF_INET");
+    }
+
+    @Test
+    void newJarGetsANewArchiveWithBusyBox(@TempDir Path installed) throws IOException {
+        assumeTrue(Files.isExecutable(BUSYBOX), "needs BusyBox");
+        for (String tool :
+                List.of(
+                        "cksum",
+                        "cut",
+                        "dirname",
+                        "find",
+                        "ls",
+                        "mkdir",
+                        "mv",
+                        "readlink",
+                        "rm",
+                        "rmdir",
+                        "stat")) {
+            // Debian's BusyBox has no cksum.
+            Files.createSymbolicLink(
+                    installed.resolve(tool),
+                    tool.equals("cksum") ? Path.of("/usr/bin/cksum") : BUSYBOX);
+        }
+        Path script =
+                Files.copy(WalrusJar.path().resolveSibling("walrus"), installed.resolve("walrus"));
+        Path jar = Files.createFile(installed.resolve("walrus.jar"));
+        // The script is under test here, so the JVM only has to leave an archive behind.
+        Path java =
+                Files.writeString(
+                        installed.resolve("java"),
+                        """
+                #!/bin/sh
+                for word; do case $word in -XX:ArchiveClassesAtExit=*) : >"${word#*=}" ;; esac; done
+                """);
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+        var builder = new ProcessBuilder(BUSYBOX.toString(), "sh", script.toString(), "--version");
+        builder.environment().clear();
+        builder.environment()
+                .putAll(Map.of("PATH", installed.toString(), "XDG_CACHE_HOME", cache.toString()));
+
+        assertThat(WalrusJar.await(builder.start(), new byte[0]).err()).isEmpty();
+        awaitOneArchive();
+        Files.writeString(jar, "another version");
+        WalrusJar.await(builder.start(), new byte[0]);
+
+        Awaitility.await()
+                .until(
+                        () ->
+                                cached().stream().filter(name -> name.endsWith(".jsa")).count() == 2
+                                        && cached().size() == 2);
     }
 
     @Test
@@ -72,11 +157,13 @@ class LauncherTest {
     }
 
     private WalrusJar.Result walrus(String... args) throws IOException {
-        var command =
-                Stream.concat(
-                                Stream.of(WalrusJar.path().resolveSibling("walrus").toString()),
-                                Stream.of(args))
-                        .toList();
+        return run(List.of(), args);
+    }
+
+    private WalrusJar.Result run(List<String> wrapper, String... args) throws IOException {
+        var command = new ArrayList<>(wrapper);
+        command.add(WalrusJar.path().resolveSibling("walrus").toString());
+        command.addAll(List.of(args));
         var builder = new ProcessBuilder(command);
         builder.environment().put("XDG_CACHE_HOME", cache.toString());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
