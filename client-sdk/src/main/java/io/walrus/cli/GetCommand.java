@@ -41,7 +41,9 @@ final class GetCommand implements Runnable {
             description = "How many, at most. Default 1, with --follow no limit.")
     private Long count;
 
-    @Option(names = "--follow", description = "Go on when the topic is empty, and wait for more.")
+    @Option(
+            names = {"-f", "--follow"},
+            description = "Go on when the topic is empty, and wait for more.")
     private boolean isFollowing;
 
     @Option(

@@ -1,6 +1,7 @@
 package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.TopicName;
 import io.walrus.text.Utf8Input;
 import java.io.IOException;
@@ -22,7 +23,7 @@ final class Repl {
     private static final String HELP =
             """
             register TOPIC              create a topic
-            put TOPIC DATA              append the rest of the line; one pair of quotes around it is taken off
+            put TOPIC [--key K] DATA    append the rest of the line, without the quotes around it
             get TOPIC [-n N] [--follow] take the next entries
             tail TOPIC [-n N] [--follow] show the last entries, and take none
             fetch TOPIC SEGMENT OFFSET  read one entry by its place
@@ -35,7 +36,7 @@ final class Repl {
             cluster nodes               the nodes; also: info, health, leases
             stat [TOPIC...]             appends a second, a line a second
             metrics                     the cluster, as JSON
-            help                        this
+            help [COMMAND]              show this list, or the options of a command
             exit                        leave (or end of input)""";
 
     private final WalrusCommand root;
@@ -115,17 +116,25 @@ final class Repl {
     private int put(ReplLine line, Charset charset) {
         CommandLine command = commands.getSubcommands().get("put");
         try {
-            if (line.data() == null) {
-                throw new CliFailure(ExitCode.USAGE, "put wants a topic and data: put TOPIC DATA");
+            ReplPut put = ReplPut.of(line);
+            String topic = WalrusCommand.topic(command, put.topic());
+            Buffer payload = Buffer.buffer(put.payload().getBytes(charset));
+            if (put.key() != null) {
+                String key = new String(put.key().getBytes(charset), StandardCharsets.UTF_8);
+                payload = new KeyedEntry(key, payload).write();
             }
-            String topic = WalrusCommand.topic(command, line.words().get(1));
-            Buffer payload = Buffer.buffer(line.data().getBytes(charset));
             PutCommand.putOne(root, root.connection(), topic, payload);
+            put.optionInData(command.getCommandSpec().optionsMap().keySet())
+                    .ifPresent(
+                            option ->
+                                    root.note(
+                                            "walrus: warning: %s was stored as part of the entry. At the prompt, the only option of put is --key, before the data. Quote the data if this was intended."
+                                                    .formatted(option)));
             return ExitCode.OK;
         } catch (CliFailure failure) {
             root.note("walrus: " + failure.getMessage());
             return failure.exitCode();
-        } catch (CommandLine.ParameterException illegal) {
+        } catch (CommandLine.ParameterException | IllegalArgumentException illegal) {
             root.note("walrus: " + illegal.getMessage());
             return ExitCode.USAGE;
         }

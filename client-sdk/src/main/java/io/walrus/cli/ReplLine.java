@@ -9,8 +9,8 @@ import java.util.Locale;
  *
  * @param words the command in lower case, then what follows, split at white space, each less one
  *     pair of quotes around it
- * @param data all that follows the second word and one space, less one pair of quotes around it;
- *     null if there is none
+ * @param data everything after the second word and one space, as it was typed; null if there is
+ *     none
  */
 record ReplLine(List<String> words, String data) {
 
@@ -33,7 +33,7 @@ record ReplLine(List<String> words, String data) {
             words.add(words.isEmpty() ? word.toLowerCase(Locale.ROOT) : unquoted(word));
             at = stop;
             if (words.size() == 2 && stop < line.length()) {
-                data = unquoted(line.substring(stop + 1));
+                data = line.substring(stop + 1);
             }
         }
         return new ReplLine(words, data);
@@ -48,14 +48,14 @@ record ReplLine(List<String> words, String data) {
     }
 
     boolean isHelp() {
-        return words.get(0).equals("help");
+        return words.equals(List.of("help"));
     }
 
     boolean isPut() {
         return words.get(0).equals("put");
     }
 
-    private static String unquoted(String data) {
+    static String unquoted(String data) {
         if (data.length() >= 2) {
             char first = data.charAt(0);
             if ((first == '"' || first == '\'') && data.charAt(data.length() - 1) == first) {

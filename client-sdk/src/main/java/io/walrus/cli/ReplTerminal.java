@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.util.Collection;
 import org.jline.reader.Candidate;
 import org.jline.reader.EndOfFileException;
@@ -10,6 +11,7 @@ import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.ParsedLine;
 import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.DefaultParser;
+import org.jline.reader.impl.history.DefaultHistory;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jline.terminal.impl.DumbTerminal;
@@ -34,10 +36,12 @@ final class ReplTerminal implements AutoCloseable {
         DefaultParser parser = new DefaultParser();
         parser.setEscapeChars(new char[0]);
         parser.setQuoteChars(new char[0]);
+        var history = new OptionalHistory(streams);
         LineReader reader =
                 LineReaderBuilder.builder()
                         .terminal(terminal)
                         .parser(parser)
+                        .history(history)
                         .completer(
                                 (lineReader, line, candidates) -> {
                                     for (String word : words(line, completion)) {
@@ -74,6 +78,56 @@ final class ReplTerminal implements AutoCloseable {
     public void close() throws IOException {
         reader.getHistory().save();
         terminal.close();
+    }
+
+    /** Keeps the history in memory only, after one warning, if its file cannot be used. */
+    private static final class OptionalHistory extends DefaultHistory {
+
+        private final CliStreams streams;
+        private boolean hasFailed;
+
+        OptionalHistory(CliStreams streams) {
+            this.streams = streams;
+        }
+
+        @Override
+        public void load() {
+            try {
+                super.load();
+            } catch (IOException | RuntimeException failure) {
+                giveUp(failure);
+            }
+        }
+
+        @Override
+        public void save() {
+            try {
+                if (!hasFailed) {
+                    super.save();
+                }
+            } catch (IOException failure) {
+                giveUp(failure);
+            }
+        }
+
+        private static String reason(Throwable failure) {
+            if (failure.getCause() != null) {
+                return reason(failure.getCause());
+            }
+            return failure instanceof AccessDeniedException
+                    ? "permission denied"
+                    : failure.getMessage();
+        }
+
+        private void giveUp(Exception failure) {
+            if (!hasFailed) {
+                hasFailed = true;
+                streams.err()
+                        .printf(
+                                "walrus: warning: cannot use the history file %s (%s); this session's commands will not be saved%n",
+                                streams.historyFile(), reason(failure));
+            }
+        }
     }
 
     private static Terminal terminal(CliStreams streams) throws IOException {

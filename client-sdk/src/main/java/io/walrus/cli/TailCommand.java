@@ -53,7 +53,9 @@ final class TailCommand implements Runnable {
                             + " without a zone local), today, or seconds since 1970.")
     private String from;
 
-    @Option(names = "--follow", description = "Go on at the end, and wait for more.")
+    @Option(
+            names = {"-f", "--follow"},
+            description = "Go on at the end, and wait for more.")
     private boolean isFollowing;
 
     @Option(

@@ -28,7 +28,7 @@ public final class WalrusCommandLine {
         for (Object subcommand : moreSubcommands) {
             commandLine.addSubcommand(subcommand);
         }
-        commandLine.addSubcommand(new CommandLine.HelpCommand());
+        commandLine.addSubcommand(new HelpCommand());
         return complete(commandLine, root, streams);
     }
 
@@ -106,7 +106,7 @@ public final class WalrusCommandLine {
      * The client's commands over a root that may be connected already, as the prompt needs them.
      */
     static CommandLine forPrompt(WalrusCommand root, CliStreams streams) {
-        CommandLine commandLine = plain(root, streams);
+        CommandLine commandLine = plain(root, streams).addSubcommand(new HelpCommand());
         configure(commandLine, streams);
         return commandLine;
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
 import io.walrus.scripted.ClosedPort;
 import io.walrus.scripted.ScriptedLog;
 import io.walrus.scripted.ScriptedServer;
@@ -15,6 +16,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplTest {
 
@@ -136,6 +139,84 @@ class ReplTest {
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).as(run.err()).isEqualTo("back\\slash !x\n");
         assertThat(Files.readString(history)).contains("register t").contains("get t");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "put t --key 17 milk",
+                "put t --key=17 'milk'",
+                "put t  --key '17' milk",
+                "put --key 17 t milk",
+                "put --key=17 t milk"
+            })
+    void keyOptionOfPutIsNotStoredAsText(String line) {
+        CliRun run = piped("register t\n" + line + "\n");
+
+        assertThat(run.err()).isEqualTo("OK\nOK\n");
+        assertThat(log.entries("t"))
+                .containsExactly(new KeyedEntry("17", Buffer.buffer("milk")).write());
+    }
+
+    @Test
+    void keyWithoutDataIsRefused() {
+        CliRun run = piped("register t\nput t --key 17\nput t --key\n");
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("put TOPIC [--key KEY] DATA");
+        assertThat(log.entries("t")).isEmpty();
+    }
+
+    @Test
+    void optionInUnquotedDataIsStoredWithAWarning() {
+        CliRun run =
+                piped("register t\nput t milk --key 17\nput t '--key 17 milk'\nput t --other\n");
+
+        assertThat(log.entries("t"))
+                .extracting(Buffer::toString)
+                .containsExactly("milk --key 17", "--key 17 milk", "--other");
+        assertThat(run.errLines())
+                .filteredOn(line -> !line.equals("OK"))
+                .singleElement()
+                .asString()
+                .contains("--key was stored as part of the entry");
+    }
+
+    @Test
+    void helpFollowsNestedCommandsInTheShellAndAtThePrompt() {
+        assertThat(CliRun.of("help", "group", "take").out()).startsWith("Usage: walrus group take");
+        assertThat(piped("help group take\n").out()).startsWith("Usage: walrus group take");
+        assertThat(CliRun.of("help").out()).isEqualTo(CliRun.of("--help").out());
+
+        CliRun unknown = CliRun.of("help", "group", "tak");
+        assertThat(unknown.exitCode()).isEqualTo(2);
+        assertThat(unknown.err()).contains("'walrus group' has no subcommand 'tak'");
+    }
+
+    @Test
+    void getAcceptsTheShortFormOfFollow() {
+        assertThat(piped("register t\nput t a\nget t -f --until-idle 50ms\n").out())
+                .isEqualTo("a\n");
+        assertThat(CliRun.of("tail", "--help").out()).contains("-f, --follow");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file/history", "folder"})
+    void unusableHistoryFileCausesOneWarning(String history) throws IOException {
+        Files.createFile(directory.resolve("file"));
+        Files.createDirectory(directory.resolve("folder"));
+
+        CliRun run =
+                new CliRun()
+                        .atTerminal(directory.resolve(history))
+                        .input("register t\nput t a\nget t\nexit\n")
+                        .run("--addr", server.address());
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.out()).isEqualTo("a\n");
+        assertThat(run.err())
+                .containsOnlyOnce("cannot use the history file")
+                .doesNotContain("Exception");
     }
 
     @Test
