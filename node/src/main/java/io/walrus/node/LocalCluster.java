@@ -49,7 +49,8 @@ public final class LocalCluster {
         var cluster = new LocalCluster();
         for (int id = 1; id <= size; id++) {
             NodeOptions options = options(dir, ports, id, change);
-            cluster.nodes.add(new WalrusNode(vertx, options, ports.isNew()));
+            cluster.nodes.add(
+                    new WalrusNode(vertx, options, ports.isNew(), WalrusNode::stopAtOnce));
         }
         return cluster;
     }

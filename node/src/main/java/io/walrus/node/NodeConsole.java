@@ -139,12 +139,11 @@ final class NodeConsole {
     private Future<Void> cannotListen(Throwable cause) {
         return Future.failedFuture(
                 new IllegalStateException(
-                        "cannot listen for HTTP on %s: %s; stop what listens there, or choose"
-                                        .formatted(
-                                                HostPort.text(
-                                                        options.httpHost(), options.httpPort()),
-                                                cause.getMessage())
-                                + " another --http-port"));
+                        "cannot listen for HTTP on %s: %s; %s"
+                                .formatted(
+                                        HostPort.text(options.httpHost(), options.httpPort()),
+                                        cause.getMessage(),
+                                        StartFailure.portAdvice("http", cause))));
     }
 
     private void read(String token, Command.Read command, Consumer<Reply> answer) {

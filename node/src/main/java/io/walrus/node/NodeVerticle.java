@@ -11,8 +11,9 @@ import java.util.Optional;
  * A node by deployment, as {@code walrus:node} or by this class; its options come as the
  * deployment's JSON configuration, see {@link NodeOptions#fromJson}.
  *
- * <p>{@link WalrusNode#deployed} finds the running node. Undeploying stops it and leaves nothing
- * behind; deploying again on the same directory works.
+ * <p>{@link WalrusNode#deployed} finds the running node. Undeploying the verticle, or closing
+ * Vert.x, stops the node as {@link WalrusNode#stop} does. It can then be deployed again on the same
+ * directory.
  */
 public final class NodeVerticle extends VerticleBase {
 

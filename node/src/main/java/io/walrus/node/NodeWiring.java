@@ -1,7 +1,6 @@
 package io.walrus.node;
 
 import io.vertx.core.Deployable;
-import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
@@ -39,9 +38,7 @@ import io.walrus.text.HostPort;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -72,8 +69,7 @@ final class NodeWiring {
     private final NodeFolders folders;
     private final NodeMemory memory;
     private final OutOfMemoryWatch outOfMemory;
-    private final Deque<String> deployments = new ArrayDeque<>();
-    private final Deque<String> listenerDeployments = new ArrayDeque<>();
+    private final NodeParts parts;
     private final Promise<ProtocolVerticle.Services> services = Promise.promise();
     private final Promise<Void> failure = Promise.promise();
 
@@ -97,7 +93,10 @@ final class NodeWiring {
     private final PortTls tls;
     private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
 
-    NodeWiring(Vertx vertx, NodeOptions options, boolean isAddressNew) {
+    /**
+     * @param onUndeploy must stop the node; called when Vert.x undeploys it or closes
+     */
+    NodeWiring(Vertx vertx, NodeOptions options, boolean isAddressNew, Runnable onUndeploy) {
         this.vertx = vertx;
         this.options = options;
         this.isAddressNew = isAddressNew;
@@ -111,6 +110,8 @@ final class NodeWiring {
                         scheduler);
         this.memory = new NodeMemory(options.memoryBytes(), options.frameBytesMax());
         this.outOfMemory = new OutOfMemoryWatch(vertx);
+        // From the timer thread, because the context of a part ends while the node stops.
+        this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
@@ -205,7 +206,11 @@ final class NodeWiring {
                         store,
                         "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
                         options.storageWorkers());
-        return deploy(verticle, ThreadingModel.WORKER).mapEmpty();
+        return parts.deploy(
+                        outOfMemory.watched(verticle),
+                        ThreadingModel.WORKER,
+                        NodeParts.Stage.STORAGE)
+                .mapEmpty();
     }
 
     /** For the forecast of when it will be full. */
@@ -293,12 +298,11 @@ final class NodeWiring {
                         tls.forServer(),
                         clientConnections,
                         clockNanos);
-        return vertx.deployVerticle(outOfMemory.watched(listener), new DeploymentOptions())
-                .onSuccess(
-                        id -> {
-                            listeners.add(listener);
-                            listenerDeployments.push(id);
-                        })
+        return parts.deploy(
+                        outOfMemory.watched(listener),
+                        ThreadingModel.EVENT_LOOP,
+                        NodeParts.Stage.LISTENERS)
+                .onSuccess(id -> listeners.add(listener))
                 .mapEmpty();
     }
 
@@ -493,10 +497,7 @@ final class NodeWiring {
     }
 
     private Future<String> deploy(Deployable verticle, ThreadingModel model) {
-        return vertx.deployVerticle(
-                        outOfMemory.watched(verticle),
-                        new DeploymentOptions().setThreadingModel(model))
-                .onSuccess(deployments::push);
+        return parts.deploy(outOfMemory.watched(verticle), model, NodeParts.Stage.SERVICES);
     }
 
     /** Stops all that was started, and then fails with the first failure, if any. */
@@ -512,24 +513,12 @@ final class NodeWiring {
         if (tokens != null) {
             tokens.stop();
         }
-        Future<Void> protocolAndRouting = Future.succeededFuture();
-        while (deployments.size() > 1) {
-            String id = deployments.pop();
-            protocolAndRouting = protocolAndRouting.eventually(() -> vertx.undeploy(id));
-        }
-        while (!listenerDeployments.isEmpty()) {
-            String id = listenerDeployments.pop();
-            protocolAndRouting = protocolAndRouting.eventually(() -> vertx.undeploy(id));
-        }
-        return protocolAndRouting
+        return parts.stop(NodeParts.Stage.SERVICES)
+                .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)
                 .eventually(this::closePeers)
                 .eventually(this::stopMetadata)
-                .eventually(
-                        () ->
-                                deployments.isEmpty()
-                                        ? Future.succeededFuture()
-                                        : vertx.undeploy(deployments.pop()))
+                .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
                 .andThen(stopped -> scheduler.close());
     }
 

@@ -9,6 +9,7 @@ import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
@@ -28,10 +29,7 @@ final class StartFailure {
         }
         if (causeOf(failure, MetadataStartException.class)
                 instanceof MetadataStartException refused) {
-            return refused.getMessage()
-                    + (causeOf(refused, BindException.class) == null
-                            ? ""
-                            : "; stop what listens there, or choose another --raft-port");
+            return refused.getMessage();
         }
         if (causeOf(failure, NodeRemovedException.class) instanceof NodeRemovedException removed) {
             return "%s; nothing in %s was changed. Start it with --join HOST:RAFTPORT to come back with what it holds, or with an empty --data-dir and --join HOST:RAFTPORT as a new member"
@@ -42,10 +40,7 @@ final class StartFailure {
             return outdated.getMessage() + ". Start it again to do so";
         }
         if (causeOf(failure, BindException.class) instanceof BindException taken) {
-            return "cannot listen on %s: %s; stop what listens there, or choose another --client-port"
-                    .formatted(
-                            HostPort.text(options.clientHost(), options.clientPort()),
-                            taken.getMessage());
+            return taken.getMessage();
         }
         if (causeOf(failure, FileSystemException.class) instanceof FileSystemException refused) {
             for (Map.Entry<String, String> read : filesToRead(options).entrySet()) {
@@ -62,6 +57,42 @@ final class StartFailure {
             root = root.getCause();
         }
         return root.getMessage() == null ? root.toString() : root.getMessage();
+    }
+
+    /**
+     * The same failure, with the option to change if the client or Raft port could not be bound.
+     */
+    static Throwable withPortOption(Throwable failure, NodeOptions options) {
+        if (!(causeOf(failure, BindException.class) instanceof BindException refused)) {
+            return failure;
+        }
+        if (causeOf(failure, MetadataStartException.class) instanceof MetadataStartException raft) {
+            return new MetadataStartException(
+                    raft.getMessage() + "; " + portAdvice("raft", refused), refused);
+        }
+        var named =
+                new BindException(
+                        "cannot listen on %s: %s; %s"
+                                .formatted(
+                                        HostPort.text(options.clientHost(), options.clientPort()),
+                                        refused.getMessage(),
+                                        portAdvice("client", refused)));
+        return named.initCause(refused);
+    }
+
+    /**
+     * @param port the prefix of the port's options: client, raft or http
+     */
+    static String portAdvice(String port, Throwable refusal) {
+        String reason = String.valueOf(refusal.getMessage()).toLowerCase(Locale.ROOT);
+        if (reason.contains("assign requested address")) {
+            return "choose an address of this machine with --%1$s-host (option %1$sHost)"
+                    .formatted(port);
+        }
+        return (reason.contains("in use")
+                        ? "stop the process that uses the port, or choose"
+                        : "choose")
+                + " another port with --%1$s-port (option %1$sPort)".formatted(port);
     }
 
     /** Files outside the data directory, by the flag that names them. */

@@ -1,6 +1,7 @@
 package io.walrus.node;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.metadata.ClusterMetadata;
@@ -10,6 +11,8 @@ import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A node inside a Vert.x application.
@@ -25,6 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class WalrusNode {
 
+    private static final System.Logger LOG = System.getLogger(WalrusNode.class.getName());
     private static final long TRANSFER_MILLIS_MAX = 3_000;
 
     private enum Life {
@@ -37,20 +41,36 @@ public final class WalrusNode {
     private final NodeOptions options;
     private final AtomicReference<Life> life = new AtomicReference<>(Life.NEW);
 
-    /** The stop that followed an {@link OutOfMemoryError}, if there was one. */
-    private volatile Future<Void> ownStop = Future.succeededFuture();
+    private final Promise<Void> stopped = Promise.promise();
 
     /**
      * @param isAddressNew whether no member can ever have had this node's address
+     * @param onUndeploy how the node stops when Vert.x undeploys it or closes
      */
-    WalrusNode(Vertx vertx, NodeOptions options, boolean isAddressNew) {
-        this.wiring = new NodeWiring(vertx, options, isAddressNew);
+    WalrusNode(
+            Vertx vertx,
+            NodeOptions options,
+            boolean isAddressNew,
+            Function<WalrusNode, Future<Void>> onUndeploy) {
+        this.wiring =
+                new NodeWiring(
+                        vertx,
+                        options,
+                        isAddressNew,
+                        () -> onUndeploy.apply(this).onFailure(this::logStopFailure));
         this.options = options;
+    }
+
+    private void logStopFailure(Throwable failure) {
+        LOG.log(
+                System.Logger.Level.ERROR,
+                "node " + options.nodeId() + " did not stop cleanly",
+                failure);
     }
 
     /** A node that does nothing yet. */
     public static WalrusNode create(Vertx vertx, NodeOptions options) {
-        return new WalrusNode(vertx, options, false);
+        return new WalrusNode(vertx, options, false, WalrusNode::stop);
     }
 
     /**
@@ -66,37 +86,60 @@ public final class WalrusNode {
         return wiring.start(this::stopAfter)
                 .map(this)
                 .recover(
-                        failure -> {
-                            life.set(Life.STOPPED);
-                            return wiring.stop().transform(cleaned -> Future.failedFuture(failure));
-                        });
+                        failure ->
+                                // A stop during the start may have missed what was opened after it.
+                                stopAtOnce()
+                                        .eventually(wiring::stop)
+                                        .transform(
+                                                cleaned ->
+                                                        Future.failedFuture(
+                                                                StartFailure.withPortOption(
+                                                                        failure, options))));
     }
 
     /**
-     * Hands over to other live nodes what this one leads, which takes a moment and three seconds at
-     * most; then takes no more requests, finishes what is under way and closes everything. May be
-     * called twice.
+     * Hands the node's topics over to other live nodes, which takes three seconds at most. The node
+     * then refuses new requests, finishes those in progress and closes everything. Every call
+     * completes when the node has stopped.
+     *
+     * <p>The node stops in the same way when the verticle that started it is undeployed, or when
+     * Vert.x is closed.
      */
     public Future<Void> stop() {
-        if (life.getAndSet(Life.STOPPED) != Life.STARTED) {
-            return ownStop;
-        }
         // Without a context: a caller that closes Vert.x next would wait for a thread that has
         // ended.
-        return Future.<Void>succeededFuture()
-                .compose(begun -> wiring.transferLeadership(TRANSFER_MILLIS_MAX))
-                .eventually(wiring::stop);
+        return stopOnce(
+                () ->
+                        Future.<Void>succeededFuture()
+                                .compose(begun -> wiring.transferLeadership(TRANSFER_MILLIS_MAX))
+                                .eventually(wiring::stop));
     }
 
     /** Like {@link #stop}, and leaves it to the others to notice: for when they stop too. */
     Future<Void> stopAtOnce() {
-        return life.getAndSet(Life.STOPPED) == Life.STARTED ? wiring.stop() : ownStop;
+        return stopOnce(wiring::stop);
+    }
+
+    /** Only the first caller hears of a failure. */
+    private Future<Void> stopOnce(Supplier<Future<Void>> stopping) {
+        Life before = life.getAndSet(Life.STOPPED);
+        if (before == Life.NEW) {
+            stopped.complete();
+        } else if (before == Life.STARTED) {
+            try {
+                return stopping.get().andThen(ended -> stopped.complete());
+            } catch (RuntimeException | Error failure) {
+                stopped.tryComplete();
+                throw failure;
+            }
+        }
+        return stopped.future();
     }
 
     /** Any work may have been left half done, so the node does not even hand over its topics. */
     private void stopAfter(OutOfMemoryError error) {
         try {
-            ownStop = stopAtOnce().otherwiseEmpty();
+            stopAtOnce().onFailure(this::logStopFailure);
         } finally {
             wiring.tellFailure(error);
         }

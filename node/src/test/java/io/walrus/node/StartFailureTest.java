@@ -3,6 +3,10 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -30,23 +34,54 @@ class StartFailureTest {
     void addressInUseIsShownAsItIsTyped(String host, String shown) {
         NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.clientHost = host);
 
-        assertThat(StartFailure.explain(new BindException("in use"), options))
+        assertThat(
+                        StartFailure.explain(
+                                StartFailure.withPortOption(new BindException("in use"), options),
+                                options))
                 .startsWith("cannot listen on " + shown + ": in use;");
     }
 
-    @Test
-    void raftPortInUseSaysWhichFlagChoosesAnother(@TempDir Path dir) throws IOException {
+    @ParameterizedTest
+    @CsvSource({
+        "client, java.net.BindException",
+        "raft, io.walrus.metadata.raft.MetadataStartException",
+        "http, java.lang.IllegalStateException"
+    })
+    void embeddedNodeNamesThePortInUseAndItsOption(String port, Class<?> type, @TempDir Path dir)
+            throws IOException {
+        Vertx vertx = Vertx.vertx();
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            assertThatThrownBy(
-                            () ->
-                                    NodeFixture.start(
-                                            dir, draft -> draft.raftPort = taken.getLocalPort()))
-                    .satisfies(
-                            failed ->
-                                    assertThat(StartFailure.explain(failed, NodeOptions.DEFAULTS))
-                                            .endsWith(
-                                                    "; stop what listens there, or choose another --raft-port"));
+            var config =
+                    new JsonObject()
+                            .put("dataDir", dir.toString())
+                            .put("clientPort", 0)
+                            .put("raftPort", 0)
+                            .put(port + "Port", taken.getLocalPort());
+            Future<String> deployed =
+                    vertx.deployVerticle("walrus:node", new DeploymentOptions().setConfig(config));
+            NodeFixture.await(deployed.otherwiseEmpty());
+
+            assertThat(deployed.cause())
+                    .isInstanceOf(type)
+                    .hasMessageContaining("127.0.0.1:" + taken.getLocalPort())
+                    .hasMessageEndingWith(
+                            "; stop the process that uses the port, or choose another port with --%1$s-port (option %1$sPort)"
+                                    .formatted(port));
+            assertThat(StartFailure.explain(deployed.cause(), NodeOptions.DEFAULTS))
+                    .isEqualTo(deployed.cause().getMessage());
+            assertThat(vertx.deploymentIDs()).isEmpty();
+        } finally {
+            NodeFixture.await(vertx.close());
         }
+    }
+
+    @Test
+    void addressOfAnotherMachineIsBlamedOnTheHostOption() {
+        assertThat(
+                        StartFailure.withPortOption(
+                                new BindException("Cannot assign requested address"),
+                                NodeOptions.DEFAULTS))
+                .hasMessageEndingWith("--client-host (option clientHost)");
     }
 
     @Test

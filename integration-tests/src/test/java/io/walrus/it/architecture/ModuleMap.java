@@ -57,7 +57,7 @@ final class ModuleMap {
             node.task               : wal.time
             node.tls                : text
             node.storage            : node.task wal metadata metadata.lease
-            node.peer               : node.task text protocol client metadata
+            node.peer               : node.task text protocol client metadata metadata.raft.transport
             node.append             : node.task node.storage node.peer metadata metadata.lease protocol
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol

@@ -10,6 +10,7 @@ import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.raft.transport.SelfClosed;
 import io.walrus.protocol.Command;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ final class PeerPool implements PeerTransport {
     private static final int SLOW_LINES = 2_000;
 
     private final Vertx vertx;
+    private final SelfClosed selfClosed;
     private final PeerOptions options;
     private final Map<Line, WalrusClient> clients = new ConcurrentHashMap<>();
     private final Map<Destination, Busy> busy = new ConcurrentHashMap<>();
@@ -53,6 +55,7 @@ final class PeerPool implements PeerTransport {
 
     PeerPool(Vertx vertx, PeerOptions options) {
         this.vertx = vertx;
+        this.selfClosed = new SelfClosed(vertx);
         this.options = options;
     }
 
@@ -122,6 +125,10 @@ final class PeerPool implements PeerTransport {
     }
 
     private WalrusClient connect(Line line) {
+        return selfClosed.open(() -> newClient(line));
+    }
+
+    private WalrusClient newClient(Line line) {
         return WalrusClient.create(
                 vertx,
                 new WalrusClientOptions()

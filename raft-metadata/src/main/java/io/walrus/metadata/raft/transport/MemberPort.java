@@ -42,6 +42,7 @@ public final class MemberPort {
     private final ScheduledExecutorService timer;
     private final Executor work;
     private final long connectTimeoutMillis;
+    private final SelfClosed selfClosed;
     private final NetServer server;
     private final NetClient client;
     private final SecureRandom random = new SecureRandom();
@@ -64,20 +65,23 @@ public final class MemberPort {
         this.work = work;
         this.connectTimeoutMillis = connectTimeoutMillis;
         this.vertx = vertx;
+        this.selfClosed = new SelfClosed(vertx);
         this.server =
                 vertx.createNetServer(
                         new NetServerOptions().setTcpNoDelay(true).setReuseAddress(true));
         this.client =
-                vertx.createNetClient(
-                        new NetClientOptions()
-                                .setTcpNoDelay(true)
-                                .setConnectTimeout(connectTimeoutMillis));
+                selfClosed.open(
+                        () ->
+                                vertx.createNetClient(
+                                        new NetClientOptions()
+                                                .setTcpNoDelay(true)
+                                                .setConnectTimeout(connectTimeoutMillis)));
         server.connectHandler(this::accept);
     }
 
     /** Binds the server to that address and no other; the port it got. */
     public Future<Integer> listen(String host, int port) {
-        return server.listen(port, host).map(NetServer::actualPort);
+        return selfClosed.open(() -> server.listen(port, host)).map(NetServer::actualPort);
     }
 
     /** Says who handles the requests of that name, on the port's executor. */
