@@ -62,6 +62,9 @@
     <archunit.version>1.5.0</archunit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <lincheck.version>3.7</lincheck.version>
+    <jimfs.version>1.3.1</jimfs.version>
+    <!-- The oldest Netty that the io_uring backend is tested with: that of Vert.x 5.0. -->
+    <netty.oldest.version>4.2.13.Final</netty.oldest.version>
     <fray.version>0.9.2</fray.version>
     <jmh.version>1.37</jmh.version>
     <tlatools.version>1.1.0</tlatools.version>
@@ -322,6 +325,11 @@
         <groupId>org.jetbrains.lincheck</groupId>
         <artifactId>lincheck</artifactId>
         <version>${lincheck.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.jimfs</groupId>
+        <artifactId>jimfs</artifactId>
+        <version>${jimfs.version}</version>
       </dependency>
       <dependency>
         <groupId>de.hhu.stups</groupId>
