@@ -120,7 +120,9 @@ final class Request {
     /**
      * @param slot comes back with the result
      */
-    IoUringIoOps forKernel(long slot) {
+    @SuppressWarnings(
+            "deprecation") // The Netty of Vert.x 5.0 lacks the constructor for a long slot.
+    IoUringIoOps forKernel(short slot) {
         return new IoUringIoOps(
                 opcode,
                 flags,

@@ -1,12 +1,17 @@
 package io.walrus.wal.uring;
 
+import io.netty.util.Version;
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Disk;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /** Opens disks on io_uring, if this machine and this program have all that it takes. */
 public final class Uring {
+
+    private static final String NETTY_SUPPORTED = "4.2.13 and 4.2.17";
 
     private Uring() {}
 
@@ -41,6 +46,10 @@ public final class Uring {
         while (root.getCause() != null) {
             root = root.getCause();
         }
+        if (isIncompatible(root)) {
+            return "expected one version of Netty between %s, found %s (%s): give all Netty jars the version that Vert.x 5 uses"
+                    .formatted(NETTY_SUPPORTED, nettyVersions(), root);
+        }
         if (isMissing(root)) {
             return "expected netty-transport-native-io_uring for this processor on the class path,"
                     + " found none: add it";
@@ -63,6 +72,31 @@ public final class Uring {
                     + " /proc/sys/kernel/io_uring_disabled and at the security profile";
         }
         return "correct that";
+    }
+
+    /** Netty is there, but lacks a class or a member that this library or Netty itself uses. */
+    private static boolean isIncompatible(Throwable root) {
+        SortedSet<String> versions = nettyVersions();
+        boolean lacksClass =
+                root instanceof ClassNotFoundException || root instanceof NoClassDefFoundError;
+        return root instanceof IncompatibleClassChangeError
+                || (lacksClass
+                        && (versions.size() > 1
+                                || versions.stream()
+                                        .anyMatch(version -> !version.startsWith("4.2."))));
+    }
+
+    /** Returns the versions of all Netty jars; empty if there are none. */
+    private static SortedSet<String> nettyVersions() {
+        var versions = new TreeSet<String>();
+        try {
+            for (Version jar : Version.identify(Uring.class.getClassLoader()).values()) {
+                versions.add(jar.artifactVersion());
+            }
+        } catch (LinkageError noNetty) {
+            versions.clear();
+        }
+        return versions;
     }
 
     private static boolean isMissing(Throwable root) {
