@@ -4,7 +4,8 @@ package io.walrus.wal;
 public enum Backend {
     /**
      * Through mapped memory that was prepared ahead: the fastest. A place that the disk cannot read
-     * ends the process.
+     * ends the process. On Windows, which cannot truncate or delete a mapped file, entries are read
+     * and written as with {@link #FILE_CHANNEL} instead.
      */
     MAPPED,
     /**
@@ -16,8 +17,8 @@ public enum Backend {
     /**
      * Through Linux's io_uring: no mappings of files with entries, and {@link #FILE_CHANNEL}'s need
      * of heap for appends of more than 32 KiB. Needs Netty's {@code
-     * netty-transport-native-io_uring} beside this library; {@link Wal#obstacle} tells whether it
-     * works here.
+     * netty-transport-native-io_uring} beside this library, from Netty 4.2.13 to 4.2.17; {@link
+     * Wal#obstacle} tells whether it works here.
      */
     IO_URING,
     /** The one that measurements found fastest, the default: {@link #MAPPED} everywhere so far. */

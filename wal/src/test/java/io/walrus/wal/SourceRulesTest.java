@@ -103,6 +103,8 @@ class SourceRulesTest {
     @Test
     void nothingReadsTheEnvironmentOrPrints() {
         noClasses()
+                .that()
+                .doNotHaveFullyQualifiedName(DISK + ".Platform")
                 .should()
                 .callMethodWhere(
                         DescribedPredicate.describe(

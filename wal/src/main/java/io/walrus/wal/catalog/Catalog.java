@@ -78,7 +78,7 @@ public final class Catalog implements Closeable {
                 refuseIfUsed(disk, dir, idsSeen);
                 CatalogFile.replace(disk, dir, new CatalogState(1), nowMillis).close();
             }
-            return open(disk, dir, idsSeen, nowMillis);
+            return open(disk, dir, idsSeen, nowMillis, true);
         } catch (IOException refused) {
             throw DiskErrors.of("open the catalogue", path, refused);
         }
@@ -123,7 +123,11 @@ public final class Catalog implements Closeable {
         }
     }
 
-    private static Catalog open(Disk disk, Path dir, long idsSeen, long nowMillis)
+    /**
+     * @param mayRewrite false after a rewrite has been put off for lack of space
+     */
+    private static Catalog open(
+            Disk disk, Path dir, long idsSeen, long nowMillis, boolean mayRewrite)
             throws IOException {
         CatalogFile file = CatalogFile.open(disk, dir);
         try {
@@ -133,14 +137,14 @@ public final class Catalog implements Closeable {
             List<CatalogRecord> live = scan.state().records();
             boolean mostlyDead =
                     scan.records() > COMPACT_RECORDS_MIN && live.size() < scan.records() / 2;
-            boolean distrusted = FailureMark.isIn(disk, dir);
-            if (scan.gap() || !scan.damagedCopies().isEmpty() || mostlyDead || distrusted) {
-                Optional<CatalogFile> fresh =
-                        rewrite(disk, dir, scan, scan.gap() || distrusted, nowMillis);
-                if (fresh.isPresent()) {
-                    file.close();
-                    return new Catalog(fresh.get(), scan, live.size());
-                }
+            boolean must = FailureMark.isIn(disk, dir) || scan.gap();
+            if (must || (mayRewrite && (mostlyDead || !scan.damagedCopies().isEmpty()))) {
+                // Windows cannot replace a file that is open.
+                file.close();
+                Optional<CatalogFile> fresh = rewrite(disk, dir, scan, must, nowMillis);
+                return fresh.isPresent()
+                        ? new Catalog(fresh.get(), scan, live.size())
+                        : open(disk, dir, idsSeen, nowMillis, false);
             }
             if (scan.cutAt() >= 0) {
                 file.endAt(scan.end());

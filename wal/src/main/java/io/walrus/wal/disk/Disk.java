@@ -12,6 +12,10 @@ import java.util.Optional;
  * <p>What a crash of the machine may take: bytes written since the last force of their file, and
  * names created, renamed or removed since the last sync of their directory. What a crash of the
  * process takes: nothing that a call returned from.
+ *
+ * <p>Callers follow the rules of Windows on every system: they do not rename over an open file, and
+ * do not delete or shorten a mapped one. Stream files are exempt from the second rule, because they
+ * are only mapped where {@link #mappings} allows it.
  */
 public interface Disk extends Closeable {
     /** The unit of direct I/O. */
@@ -28,7 +32,10 @@ public interface Disk extends Closeable {
 
     boolean exists(Path path);
 
-    /** Creates a file, mode 0600, for reading and writing; fails if it is there. */
+    /**
+     * Creates a file for reading and writing, with mode 0600 where files have modes; fails if it
+     * exists.
+     */
     DiskFile create(Path file) throws IOException;
 
     /** Opens a file that is there, for reading and writing. */
@@ -72,6 +79,16 @@ public interface Disk extends Closeable {
      * @throws HeldElsewhereException if another process, or another log of this one, holds it
      */
     Closeable lock(Path file, String holder) throws IOException;
+
+    /** Whether two names that differ only in case may be the same file. */
+    default boolean mayIgnoreCase() {
+        return false;
+    }
+
+    /** Whether a file may have this name, which consists of {@code [A-Za-z0-9._-]}. */
+    default boolean allowsName(String name) {
+        return true;
+    }
 
     /** Whether one thread can force many files at once, with {@link DiskFile#startForce}. */
     default boolean forcesTogether() {

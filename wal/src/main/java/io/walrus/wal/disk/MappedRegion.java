@@ -44,6 +44,10 @@ public final class MappedRegion implements Closeable {
         return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
+    boolean isUnmapped() {
+        return users.get() == 0;
+    }
+
     public void unpin() {
         if (users.decrementAndGet() == 0) {
             unmap.run();

@@ -6,12 +6,27 @@ package io.walrus.wal.disk;
  */
 public interface Mappings {
 
+    /** Allows no stream file to be mapped. */
+    Mappings NONE =
+            new Mappings() {
+                @Override
+                public int count() {
+                    return 0;
+                }
+
+                @Override
+                public int max() {
+                    return 0;
+                }
+            };
+
     /** Returns the number of mappings. */
     int count();
 
     /**
-     * Returns the system's limit, which also covers the JVM's own mappings, or 0 if this JVM cannot
-     * unmap files.
+     * Returns the system's limit, which also covers the JVM's own mappings, or 0 if stream files
+     * must not be mapped, because this JVM cannot unmap them or the system cannot delete them while
+     * they are.
      */
     int max();
 }

@@ -2,13 +2,11 @@ package io.walrus.wal.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
@@ -24,16 +22,32 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The machine's own file system. */
+/** The machine's own file system, on any {@link Platform}. */
 public final class RealDisk implements Disk {
 
     private static final Set<PosixFilePermission> OWNER_ONLY =
             PosixFilePermissions.fromString("rw-------");
     private static final int HOLDER_BYTES_MAX = 256;
 
+    /**
+     * The byte that is locked. It is far beyond the holder's line, because nobody else can read
+     * locked bytes on Windows. It overlaps the lock of earlier releases, which covers every byte.
+     */
+    private static final long LOCKED_POSITION = 1L << 30;
+
     /** The target of all trial reads. Nothing looks at its contents. */
     private static final ByteBuffer TRIAL_BLOCK =
             ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+
+    private final Platform platform;
+
+    public RealDisk() {
+        this(Platform.CURRENT);
+    }
+
+    RealDisk(Platform platform) {
+        this.platform = platform;
+    }
 
     @Override
     public void createDirectories(Path dir) throws IOException {
@@ -57,6 +71,10 @@ public final class RealDisk implements Disk {
 
     @Override
     public List<String> list(Path dir) throws IOException {
+        return allNames(dir).stream().filter(name -> !platform.isDesktopFile(name)).toList();
+    }
+
+    private static List<String> allNames(Path dir) throws IOException {
         try (Stream<Path> entries = Files.list(dir)) {
             return entries.map(path -> path.getFileName().toString()).sorted().toList();
         }
@@ -69,23 +87,26 @@ public final class RealDisk implements Disk {
 
     @Override
     public DiskFile create(Path file) throws IOException {
-        return RealDiskFile.open(
-                file,
+        Set<OpenOption> how =
                 Set.of(
                         StandardOpenOption.CREATE_NEW,
                         StandardOpenOption.READ,
-                        StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+                        StandardOpenOption.WRITE);
+        return platform.hasPosixPermissions()
+                ? RealDiskFile.open(
+                        platform, file, how, PosixFilePermissions.asFileAttribute(OWNER_ONLY))
+                : RealDiskFile.open(platform, file, how);
     }
 
     @Override
     public DiskFile open(Path file) throws IOException {
-        return RealDiskFile.open(file, Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
+        return RealDiskFile.open(
+                platform, file, Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
     @Override
     public DiskFile openReadOnly(Path file) throws IOException {
-        return RealDiskFile.open(file, Set.of(StandardOpenOption.READ));
+        return RealDiskFile.open(platform, file, Set.of(StandardOpenOption.READ));
     }
 
     /**
@@ -93,13 +114,16 @@ public final class RealDisk implements Disk {
      */
     @Override
     public Optional<DiskFile> openDirect(Path file) {
+        if (!platform.hasDirectIo()) {
+            return Optional.empty();
+        }
         try {
             Set<OpenOption> how =
                     Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, directOption());
-            try (DiskFile trial = RealDiskFile.open(file, how)) {
+            try (DiskFile trial = RealDiskFile.open(platform, file, how)) {
                 trial.read(0, TRIAL_BLOCK.duplicate());
             }
-            return Optional.of(RealDiskFile.open(file, how));
+            return Optional.of(RealDiskFile.open(platform, file, how));
         } catch (IOException
                 | ReflectiveOperationException
                 | UnsupportedOperationException notHere) {
@@ -126,11 +150,26 @@ public final class RealDisk implements Disk {
 
     @Override
     public void delete(Path path) throws IOException {
-        Files.delete(path);
+        try {
+            Files.delete(path);
+        } catch (DirectoryNotEmptyException notEmpty) {
+            if (!list(path).isEmpty()) {
+                throw notEmpty;
+            }
+            for (String desktopFile : allNames(path)) {
+                if (platform.isDesktopFile(desktopFile)) {
+                    Files.delete(path.resolve(desktopFile));
+                }
+            }
+            Files.delete(path);
+        }
     }
 
     @Override
     public void syncDirectory(Path dir) throws IOException {
+        if (!platform.syncsDirectories()) {
+            return;
+        }
         try (FileChannel channel = FileChannel.open(dir, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -147,16 +186,24 @@ public final class RealDisk implements Disk {
      */
     @Override
     public Closeable lock(Path file, String holder) throws IOException {
-        var handle = new RandomAccessFile(file.toFile(), "rw");
+        RealDiskFile handle =
+                RealDiskFile.open(
+                        platform,
+                        file,
+                        Set.of(
+                                StandardOpenOption.CREATE,
+                                StandardOpenOption.READ,
+                                StandardOpenOption.WRITE));
         try {
-            FileLock lock = tryLock(handle);
-            if (lock == null) {
+            if (!handle.tryLock(LOCKED_POSITION)) {
                 throw new HeldElsewhereException(readHolder(handle));
             }
-            Files.setPosixFilePermissions(file, OWNER_ONLY);
+            if (platform.hasPosixPermissions()) {
+                Files.setPosixFilePermissions(file, OWNER_ONLY);
+            }
             byte[] line = holder.getBytes(StandardCharsets.UTF_8);
-            handle.setLength(0);
-            handle.write(line, 0, Math.min(line.length, HOLDER_BYTES_MAX));
+            handle.truncate(0);
+            handle.write(0, ByteBuffer.wrap(line, 0, Math.min(line.length, HOLDER_BYTES_MAX)));
             return handle;
         } catch (IOException failed) {
             handle.close();
@@ -164,17 +211,24 @@ public final class RealDisk implements Disk {
         }
     }
 
-    private static FileLock tryLock(RandomAccessFile handle) throws IOException {
-        try {
-            return handle.getChannel().tryLock();
-        } catch (OverlappingFileLockException sameProcess) {
-            return null;
-        }
+    private static String readHolder(DiskFile handle) throws IOException {
+        var bytes = ByteBuffer.allocate(HOLDER_BYTES_MAX);
+        int read = handle.read(0, bytes);
+        return read <= 0 ? "somebody" : new String(bytes.array(), 0, read, StandardCharsets.UTF_8);
     }
 
-    private static String readHolder(RandomAccessFile handle) throws IOException {
-        var bytes = ByteBuffer.allocate(HOLDER_BYTES_MAX);
-        int read = handle.read(bytes.array());
-        return read <= 0 ? "somebody" : new String(bytes.array(), 0, read, StandardCharsets.UTF_8);
+    @Override
+    public boolean mayIgnoreCase() {
+        return platform.mayIgnoreCase();
+    }
+
+    @Override
+    public boolean allowsName(String name) {
+        return platform.allowsName(name);
+    }
+
+    @Override
+    public Mappings mappings() {
+        return platform.mapsStreamFiles() ? ProcessMappings.ALL : Mappings.NONE;
     }
 }

@@ -1,19 +1,21 @@
 package io.walrus.wal.disk;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -23,7 +25,8 @@ import java.util.function.Function;
 /**
  * A file through an {@link AsynchronousFileChannel} whose work the asking thread does itself. That
  * is the one channel that an interrupt of this thread does not close; and it needs no file pointer,
- * so no lock, and no copy of what is outside of the heap.
+ * so no lock, and no copy of what is outside of the heap. On Windows the system does the work, and
+ * the asking thread waits for it.
  */
 final class RealDiskFile implements DiskFile {
 
@@ -32,18 +35,34 @@ final class RealDiskFile implements DiskFile {
 
     private static final ExecutorService ASKING_THREAD = new AskingThread();
 
+    private final Platform platform;
     private final Path path;
     private final AsynchronousFileChannel file;
 
-    private RealDiskFile(Path path, AsynchronousFileChannel file) {
+    /** The writable mappings that {@link #force()} must sync first; always empty on Linux. */
+    private final List<MappedRegion> writable = new CopyOnWriteArrayList<>();
+
+    private RealDiskFile(Platform platform, Path path, AsynchronousFileChannel file) {
+        this.platform = platform;
         this.path = path;
         this.file = file;
     }
 
-    static RealDiskFile open(Path path, Set<OpenOption> how, FileAttribute<?>... attributes)
+    static RealDiskFile open(
+            Platform platform, Path path, Set<OpenOption> how, FileAttribute<?>... attributes)
             throws IOException {
+        ExecutorService executor = platform.runsIoOnCallingThread() ? ASKING_THREAD : null;
         return new RealDiskFile(
-                path, AsynchronousFileChannel.open(path, how, ASKING_THREAD, attributes));
+                platform, path, AsynchronousFileChannel.open(path, how, executor, attributes));
+    }
+
+    /** Locks one byte until the file is closed. Returns false if somebody else holds it. */
+    boolean tryLock(long position) throws IOException {
+        try {
+            return file.tryLock(position, 1, false) != null;
+        } catch (OverlappingFileLockException sameProcess) {
+            return false;
+        }
     }
 
     @Override
@@ -96,15 +115,31 @@ final class RealDiskFile implements DiskFile {
             bytes.limit(bytes.position() + CHUNK_BYTES);
         }
         try {
-            return transfer.apply(bytes).get();
+            return awaitUninterruptibly(transfer.apply(bytes));
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof IOException refused
                     ? refused
                     : new IOException(failed.getCause());
-        } catch (InterruptedException waited) {
-            throw new IllegalStateException("expected a result that is there already", waited);
         } finally {
             bytes.limit(limit);
+        }
+    }
+
+    /** Only waits on Windows, where the system uses the buffer until the transfer has ended. */
+    private static int awaitUninterruptibly(Future<Integer> transfer) throws ExecutionException {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return transfer.get();
+                } catch (InterruptedException again) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -129,7 +164,12 @@ final class RealDiskFile implements DiskFile {
                     "%s: expected a file filled to %d bytes before it is mapped, found %d"
                             .formatted(path, bytes, size()));
         }
-        return region(FileChannel.MapMode.READ_WRITE, bytes);
+        MappedRegion region = region(FileChannel.MapMode.READ_WRITE, bytes);
+        if (!platform.hasUnifiedSync()) {
+            writable.removeIf(MappedRegion::isUnmapped);
+            writable.add(region);
+        }
+        return region;
     }
 
     @Override
@@ -142,15 +182,16 @@ final class RealDiskFile implements DiskFile {
      * maps; then it is simply done again.
      */
     private MappedRegion region(FileChannel.MapMode mode, long bytes) throws IOException {
+        Set<OpenOption> how =
+                mode == FileChannel.MapMode.READ_ONLY
+                        ? Set.of(StandardOpenOption.READ)
+                        : Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
         boolean interrupted = false;
         try {
             while (true) {
                 interrupted |= Thread.interrupted();
-                try (var handle =
-                        new RandomAccessFile(
-                                path.toFile(),
-                                mode == FileChannel.MapMode.READ_ONLY ? "r" : "rw")) {
-                    return ProcessMappings.ALL.map(handle.getChannel(), mode, bytes);
+                try (FileChannel handle = FileChannel.open(path, how)) {
+                    return ProcessMappings.ALL.map(handle, mode, bytes);
                 } catch (ClosedByInterruptException again) {
                     interrupted = true;
                 }
@@ -164,6 +205,15 @@ final class RealDiskFile implements DiskFile {
 
     @Override
     public void force() throws IOException {
+        for (MappedRegion region : writable) {
+            if (region.pin()) {
+                try {
+                    syncPages(region, 0, region.bytes().limit());
+                } finally {
+                    region.unpin();
+                }
+            }
+        }
         file.force(false);
     }
 
@@ -173,6 +223,22 @@ final class RealDiskFile implements DiskFile {
      */
     @Override
     public void force(MappedRegion region, int from, int to) throws IOException {
+        syncPages(region, from, to);
+        if (!platform.hasUnifiedSync()) {
+            file.force(false);
+        }
+    }
+
+    @Override
+    public void force(int from, int to) throws IOException {
+        if (platform.hasUnifiedSync()) {
+            DiskFile.super.force(from, to);
+        } else {
+            force();
+        }
+    }
+
+    private static void syncPages(MappedRegion region, int from, int to) throws IOException {
         try {
             ((MappedByteBuffer) region.bytes()).force(from, to - from);
         } catch (UncheckedIOException failed) {

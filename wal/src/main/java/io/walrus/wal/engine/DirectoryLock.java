@@ -14,6 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -52,6 +54,7 @@ final class DirectoryLock {
         checkNamespace(options.namespace());
         Path dir = options.directory();
         try {
+            checkNamespaceOnDisk(disk, dir, options.namespace());
             if (disk.exists(dir)) {
                 refuseForeign(disk, dir);
                 refuseUnreadable(disk, dir);
@@ -83,11 +86,41 @@ final class DirectoryLock {
         }
     }
 
+    /** A namespace is the only name of the caller's that becomes the name of a file. */
+    private static void checkNamespaceOnDisk(Disk disk, Path dir, String namespace)
+            throws IOException {
+        if (!disk.allowsName(namespace)) {
+            throw new WalException(
+                    Kind.ILLEGAL_NAME,
+                    "expected a namespace that this system allows as a directory name, got %s: choose another"
+                            .formatted(namespace));
+        }
+        if (namespace.isEmpty() || !disk.mayIgnoreCase()) {
+            return;
+        }
+        Collection<String> taken =
+                disk.exists(dir) ? disk.list(dir.toAbsolutePath().getParent()) : OURS;
+        Optional<String> twin = inAnotherCase(namespace, taken);
+        if (twin.isPresent()) {
+            throw new WalException(
+                    Kind.ILLEGAL_NAME,
+                    "expected a namespace that differs from %s in more than case, got %s: this file system may treat them as one name, so choose another"
+                            .formatted(twin.get(), namespace));
+        }
+    }
+
+    private static Optional<String> inAnotherCase(String name, Collection<String> names) {
+        return names.contains(name)
+                ? Optional.empty()
+                : names.stream().filter(name::equalsIgnoreCase).findAny();
+    }
+
     private static void refuseForeign(Disk disk, Path dir) throws IOException {
         for (String name : disk.list(dir)) {
+            boolean hidesOurs = disk.mayIgnoreCase() && inAnotherCase(name, OURS).isPresent();
             if (!OURS.contains(name)
                     && !name.equals(LOST_AND_FOUND)
-                    && !isNamespace(disk, dir.resolve(name))) {
+                    && (hidesOurs || !isNamespace(disk, dir.resolve(name)))) {
                 throw new WalException(
                         Kind.FOREIGN,
                         ("expected a log's directory or an empty one, found %s in %s: choose"

@@ -71,8 +71,9 @@ public final class TailFiles {
         free.add(slot);
     }
 
-    /** Deletes all tail files; every frame is in its stream file. */
+    /** Deletes all tail files. Every frame is in its stream file, so all of them are free. */
     synchronized void remove() throws IOException {
+        close();
         for (Path path : made) {
             disk.delete(path);
         }

@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the catalogue does; its faults are told in {@link CatalogFaultTest}. */
@@ -215,7 +216,9 @@ class CatalogTest {
         try (Catalog catalog = Catalog.open(real, dir, 0)) {
             assertThat(catalog.streams()).hasSize(1_000);
         }
-        assertThat(Files.getPosixFilePermissions(dir.resolve("catalog.log"))).hasSize(2);
+        if (!OS.WINDOWS.isCurrentOs()) {
+            assertThat(Files.getPosixFilePermissions(dir.resolve("catalog.log"))).hasSize(2);
+        }
     }
 
     private int sizeOf(String name) {

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CursorStoreTest {
@@ -346,6 +347,8 @@ class CursorStoreTest {
         try (CursorStore cursors = CursorStore.open(real, dir, 20_000)) {
             assertThat(cursors.get(19_999, STREAM)).isEqualTo(19_999);
         }
-        assertThat(Files.getPosixFilePermissions(dir.resolve("cursors.dat"))).hasSize(2);
+        if (!OS.WINDOWS.isCurrentOs()) {
+            assertThat(Files.getPosixFilePermissions(dir.resolve("cursors.dat"))).hasSize(2);
+        }
     }
 }

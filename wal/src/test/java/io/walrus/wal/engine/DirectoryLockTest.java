@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,7 +80,10 @@ class DirectoryLockTest {
                     .hasMessageContaining("pid " + ProcessHandle.current().pid());
         }
         DirectoryLock.take(real, there).close();
-        assertThat(Files.getPosixFilePermissions(there.dir().resolve("format.walrus"))).hasSize(2);
+        if (!OS.WINDOWS.isCurrentOs()) {
+            assertThat(Files.getPosixFilePermissions(there.dir().resolve("format.walrus")))
+                    .hasSize(2);
+        }
     }
 
     @Test
