@@ -1,7 +1,9 @@
 package io.walrus.metadata.raft.storage;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,9 +12,11 @@ import java.nio.file.StandardOpenOption;
 
 /**
  * Small files that are either the old or the new one after a crash, never something between.
- * Blocking.
+ * Blocking. All that differs between operating systems in syncing a file is in this class.
  */
 public final class DurableFile {
+    static final boolean IS_LINUX = System.getProperty("os.name", "").startsWith("Linux");
+
     private DurableFile() {}
 
     /**
@@ -43,15 +47,45 @@ public final class DurableFile {
         }
     }
 
-    /** Makes creations, renames and deletions in that directory durable. */
+    /**
+     * Makes creations, renames and deletions in that directory durable. Does nothing on Windows,
+     * where Java cannot open a directory and NTFS records names in its own journal.
+     */
     public static void forceDirectory(Path directory) throws IOException {
-        force(directory);
+        if (!isOnWindows(directory)) {
+            force(directory, StandardOpenOption.READ);
+        }
     }
 
-    /** Syncs a file or a directory. */
+    /** Syncs a file or a directory. Windows only syncs a file that is open for writing. */
     static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+        if (Files.isDirectory(path)) {
+            forceDirectory(path);
+        } else {
+            force(path, isOnWindows(path) ? StandardOpenOption.WRITE : StandardOpenOption.READ);
+        }
+    }
+
+    private static void force(Path path, StandardOpenOption access) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, access)) {
             channel.force(true);
         }
+    }
+
+    /**
+     * Syncs an open file, whether or not the thread is interrupted. On macOS only a channel flushes
+     * the drive's cache, and only an asynchronous one survives an interrupt.
+     */
+    static void force(RandomAccessFile file, Path path) throws IOException {
+        file.getFD().sync();
+        if (!IS_LINUX && !isOnWindows(path)) {
+            try (var channel = AsynchronousFileChannel.open(path, StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
+        }
+    }
+
+    private static boolean isOnWindows(Path path) {
+        return path.getFileSystem().getSeparator().equals("\\");
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.metadata.raft.storage;
 import java.io.FileNotFoundException;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * Tells a full disk from other refusals. The JDK has no type for ENOSPC and EDQUOT, and passes on
@@ -11,17 +12,23 @@ import java.io.IOException;
 public final class FullDisk {
 
     private static final String IN_ENGLISH = "No space left on device";
-    private static final String QUOTA_IN_ENGLISH = "Disk quota exceeded";
-    private static final String AS_THE_SYSTEM_SAYS = ask();
+
+    /** Linux says the first three, macOS the second and the fourth, and Windows the others. */
+    private static final List<String> MESSAGES =
+            List.of(
+                    DurableFile.IS_LINUX ? ask() : IN_ENGLISH,
+                    IN_ENGLISH,
+                    "Disk quota exceeded",
+                    "Disc quota exceeded",
+                    "There is not enough space on the disk",
+                    "The disk is full");
 
     private FullDisk() {}
 
     /** Whether a disk refused because it has no space, or a quota is used up. */
     public static boolean isToldBy(IOException refused) {
         String message = String.valueOf(refused.getMessage());
-        return message.contains(AS_THE_SYSTEM_SAYS)
-                || message.contains(IN_ENGLISH)
-                || message.contains(QUOTA_IN_ENGLISH);
+        return MESSAGES.stream().anyMatch(message::contains);
     }
 
     /** A file that is always full says it in the words that any other one would. */

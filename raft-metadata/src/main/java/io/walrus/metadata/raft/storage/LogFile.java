@@ -50,7 +50,7 @@ public final class LogFile {
         try {
             file.setLength(0);
             file.write(LogFormat.header(number, nextIndex).array());
-            file.getFD().sync();
+            DurableFile.force(file, path);
             DurableFile.forceDirectory(directory);
         } catch (IOException e) {
             file.close();
@@ -152,7 +152,7 @@ public final class LogFile {
                         endPosition,
                         path);
         file.setLength(endPosition);
-        file.getFD().sync();
+        DurableFile.force(file, path);
     }
 
     /**
@@ -188,7 +188,7 @@ public final class LogFile {
         LogFormat.sign(frame, number, start);
         file.seek(start);
         file.write(frame.array(), 0, frame.limit());
-        file.getFD().sync();
+        DurableFile.force(file, path);
         endPosition += frame.limit();
         allocatedEnd = Math.max(allocatedEnd, endPosition);
         lastIndexEver = Math.max(lastIndexEver, frame.getLong(9) + frame.getInt(17) - 1);

@@ -31,10 +31,19 @@ public final class MemberDirectory implements AutoCloseable {
             Set.of(
                     "lock",
                     "lost+found",
+                    ".DS_Store",
+                    "Thumbs.db",
+                    "desktop.ini",
                     StoreFiles.IDENTITY + ".new",
                     StoreFiles.REJOIN,
                     DirectoryReplacement.SET_ASIDE,
                     DirectoryReplacement.SCRATCH);
+
+    /**
+     * The byte that is locked. It is far beyond the owner's name, because nobody else can read
+     * locked bytes on Windows. It overlaps the lock of earlier releases, which covers every byte.
+     */
+    private static final long LOCKED_POSITION = 1L << 30;
 
     private final Path directory;
     private final FileChannel lockChannel;
@@ -71,7 +80,7 @@ public final class MemberDirectory implements AutoCloseable {
                             StandardOpenOption.CREATE,
                             StandardOpenOption.READ,
                             StandardOpenOption.WRITE);
-            FileLock lock = channel.tryLock();
+            FileLock lock = channel.tryLock(LOCKED_POSITION, 1, false);
             if (lock == null) {
                 throw heldBySomebody(directory, channel);
             }
