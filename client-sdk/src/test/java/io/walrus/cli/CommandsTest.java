@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -502,6 +504,7 @@ class CommandsTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void completionIsAScriptThatBashCanReadAndKnowsTheCommands() throws Exception {
         CliRun run = CliRun.of("completion", "bash");
 

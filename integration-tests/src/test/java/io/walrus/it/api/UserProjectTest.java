@@ -15,12 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * A Maven project of its own, outside of this build, that imports the BOM and depends on {@code
  * walrus-node}. It resolves from a local repository below {@code target}, which this test fills as
  * {@code mvn install} fills the usual one.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
 class UserProjectTest {
 
     private static final long MINUTES_MAX = 8;

@@ -1,6 +1,7 @@
 package io.walrus.it.cluster;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * Nodes as processes, which reach each other through proxies only, while most clients reach them
@@ -73,6 +75,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     private boolean hasPassed;
 
     private FaultyCluster(Path dir, Map<String, String> environment, Map<Integer, LoopDisk> disks) {
+        assumeTrue(OS.LINUX.isCurrentOs(), "injecting faults needs signals and /proc");
         this.disks = disks;
         this.dir = dir;
         this.environment = new HashMap<>(SOON);

@@ -5,6 +5,7 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.io.DataInputStream;
 import java.io.EOFException;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
@@ -54,8 +55,10 @@ final class ChildJvm implements AutoCloseable {
 
     /** The log needs the JDK alone, but for one backend. */
     private static String classPath(String backend) {
-        String own = home(Wal.class) + ":" + home(ChildJvm.class);
-        return backend.equals("IO_URING") ? own + ":" + System.getProperty("java.class.path") : own;
+        String own = home(Wal.class) + File.pathSeparator + home(ChildJvm.class);
+        return backend.equals("IO_URING")
+                ? own + File.pathSeparator + System.getProperty("java.class.path")
+                : own;
     }
 
     private static String home(Class<?> type) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.condition.OS;
 
 /** A file system in an image or in memory that can be filled, made read-only or cut off. */
 public final class LoopDisk implements AutoCloseable {
@@ -37,6 +38,9 @@ public final class LoopDisk implements AutoCloseable {
 
     /** What a file system of our own would need and does not find here, the tools included. */
     public static List<String> missing(String... tools) throws IOException {
+        if (!OS.LINUX.isCurrentOs()) {
+            return List.of("Linux");
+        }
         var missing = new ArrayList<String>();
         if (!"root".equals(System.getProperty("user.name"))) {
             missing.add("root");

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.condition.OS;
 
 /** A node as a process of its own, started from the runnable jar. */
 public final class NodeUnderTest implements AutoCloseable {
@@ -190,7 +191,7 @@ public final class NodeUnderTest implements AutoCloseable {
 
     /** What its threads do goes to its output; waits until it is there, if the node still can. */
     public void dumpThreads() throws IOException {
-        if (!isAlive()) {
+        if (!isAlive() || OS.WINDOWS.isCurrentOs()) {
             return;
         }
         new ProcessBuilder("kill", "-QUIT", Long.toString(pid())).start();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The prompt, driven through a pseudo terminal the way a person's fingers would. */
@@ -27,7 +28,7 @@ class PromptTest {
     @Test
     void promptCompletesAndKeepsItsHistory() throws IOException {
         assumeTrue(
-                Files.isExecutable(Path.of("/usr/bin/script")),
+                OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
                 "SKIPPED LOUDLY: no /usr/bin/script here, so no pseudo terminal for the prompt");
         try (var node = NodeUnderTest.start(dir.resolve("data"))) {
             try (var terminal = new Terminal(dir, node.address())) {

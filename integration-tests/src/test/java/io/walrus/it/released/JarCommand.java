@@ -1,5 +1,7 @@
 package io.walrus.it.released;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * A finished {@code walrus …} of the jar under test, started by the script beside it.
@@ -32,6 +35,7 @@ record JarCommand(int exitCode, String out, String err) {
         Path err = dir.resolve("err");
         try {
             var words = new ArrayList<String>();
+            assumeFalse(OS.WINDOWS.isCurrentOs(), "the launcher needs a POSIX shell");
             words.add(BUILT.resolve("walrus").toAbsolutePath().normalize().toString());
             words.addAll(args);
             var command =
