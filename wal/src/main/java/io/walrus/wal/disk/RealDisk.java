@@ -18,8 +18,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /** The machine's own file system, on any {@link Platform}. */
@@ -38,6 +41,12 @@ public final class RealDisk implements Disk {
     /** The target of all trial reads. Nothing looks at its contents. */
     private static final ByteBuffer TRIAL_BLOCK =
             ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+
+    /**
+     * The holders of the lock files of this process. Such a file must not be opened again, because
+     * on Unix closing any handle of a file releases the locks that the process has on it.
+     */
+    private static final Map<Path, String> LOCK_HOLDERS = new ConcurrentHashMap<>();
 
     private final Platform platform;
 
@@ -180,12 +189,28 @@ public final class RealDisk implements Disk {
         return Files.getFileStore(dir).getUsableSpace();
     }
 
-    /**
-     * One handle, open for the whole life: closing any other one of this file would drop the lock
-     * silently.
-     */
     @Override
     public Closeable lock(Path file, String holder) throws IOException {
+        Path realPath = file.toAbsolutePath().getParent().toRealPath().resolve(file.getFileName());
+        String other = LOCK_HOLDERS.putIfAbsent(realPath, holder);
+        if (other != null) {
+            throw new HeldElsewhereException(other);
+        }
+        try {
+            DiskFile handle = openLocked(file, holder);
+            var isHeld = new AtomicBoolean(true);
+            return () -> {
+                if (isHeld.getAndSet(false)) {
+                    Closeables.all(List.<Closeable>of(handle, () -> LOCK_HOLDERS.remove(realPath)));
+                }
+            };
+        } catch (IOException | RuntimeException | Error failed) {
+            LOCK_HOLDERS.remove(realPath);
+            throw failed;
+        }
+    }
+
+    private DiskFile openLocked(Path file, String holder) throws IOException {
         RealDiskFile handle =
                 RealDiskFile.open(
                         platform,

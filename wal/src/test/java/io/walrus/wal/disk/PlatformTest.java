@@ -16,13 +16,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The real disk, as it behaves on systems other than the one that runs the test. */
+/** The real disk, as it behaves on each operating system. */
 class PlatformTest {
 
     @TempDir private Path dir;
@@ -98,5 +100,24 @@ class PlatformTest {
     @ValueSource(strings = {"There is not enough space on the disk", "Disc quota exceeded"})
     void recognizesAFullDiskOnOtherSystems(String message) {
         assertThat(FullDisk.isToldBy(new IOException(message))).isTrue();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void refusedSecondOpeningKeepsOtherProcessesOut() throws IOException {
+        Path path = dir.resolve("LOCK");
+        Closeable lock = new RealDisk().lock(path, "first");
+        try (lock) {
+            assertThatThrownBy(() -> new RealDisk().lock(dir.resolve("./LOCK"), "second"))
+                    .hasMessage("first");
+
+            assertThat(Files.readString(Path.of("/proc/locks")))
+                    .containsPattern(
+                            " "
+                                    + ProcessHandle.current().pid()
+                                    + " \\S+:"
+                                    + Files.getAttribute(path, "unix:ino")
+                                    + " ");
+        }
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -45,11 +46,19 @@ public final class MemberDirectory implements AutoCloseable {
      */
     private static final long LOCKED_POSITION = 1L << 30;
 
+    /**
+     * The directories that this process has locked. Their lock files must not be opened again,
+     * because on Unix closing any handle of a file releases the locks that the process has on it.
+     */
+    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+
     private final Path directory;
+    private final Path realPath;
     private final FileChannel lockChannel;
     private final StoreFiles files;
 
-    private MemberDirectory(Path directory, FileChannel lockChannel) {
+    private MemberDirectory(Path directory, Path realPath, FileChannel lockChannel) {
+        this.realPath = realPath;
         this.directory = directory;
         this.lockChannel = lockChannel;
         this.files = new StoreFiles(directory);
@@ -71,9 +80,26 @@ public final class MemberDirectory implements AutoCloseable {
     }
 
     private static MemberDirectory lock(Path directory) {
+        Path realPath;
+        try {
+            realPath = Files.createDirectories(directory).toRealPath();
+        } catch (IOException e) {
+            throw cannotOpen(directory, e);
+        }
+        if (!LOCKED.add(realPath)) {
+            throw heldByThisProcess(directory);
+        }
+        try {
+            return new MemberDirectory(directory, realPath, openLocked(directory));
+        } catch (RuntimeException | Error e) {
+            LOCKED.remove(realPath);
+            throw e;
+        }
+    }
+
+    private static FileChannel openLocked(Path directory) {
         FileChannel channel = null;
         try {
-            Files.createDirectories(directory);
             channel =
                     FileChannel.open(
                             directory.resolve("lock"),
@@ -87,17 +113,24 @@ public final class MemberDirectory implements AutoCloseable {
             channel.truncate(0);
             String owner = "process " + ProcessHandle.current().pid();
             channel.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)));
-            return new MemberDirectory(directory, channel);
+            return channel;
         } catch (OverlappingFileLockException e) {
             closeQuietly(channel);
-            throw new MetadataStartException(
-                    directory
-                            + " is in use by another member in this process; use another directory");
+            throw heldByThisProcess(directory);
         } catch (IOException e) {
             closeQuietly(channel);
-            throw new MetadataStartException(
-                    "cannot open the metadata directory " + directory + ": " + e, e);
+            throw cannotOpen(directory, e);
         }
+    }
+
+    private static MetadataStartException heldByThisProcess(Path directory) {
+        return new MetadataStartException(
+                directory + " is in use by another member in this process; use another directory");
+    }
+
+    private static MetadataStartException cannotOpen(Path directory, IOException e) {
+        return new MetadataStartException(
+                "cannot open the metadata directory " + directory + ": " + e, e);
     }
 
     /**
@@ -227,7 +260,10 @@ public final class MemberDirectory implements AutoCloseable {
 
     @Override
     public void close() {
-        closeQuietly(lockChannel);
+        if (lockChannel.isOpen()) {
+            closeQuietly(lockChannel);
+            LOCKED.remove(realPath);
+        }
     }
 
     private Path identityFile() {
