@@ -159,7 +159,7 @@ class DurableEventBusTest {
         assertThat(stock).containsExactly("published", "last");
         assertThat(seen).containsExactly("sent");
         assertThatThrownBy(() -> subscribe(DurableEventBus.WORKERS, billing))
-                .hasMessageContaining("take another");
+                .hasMessageContaining("choose another");
     }
 
     @Test

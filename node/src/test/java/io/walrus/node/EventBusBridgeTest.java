@@ -124,17 +124,19 @@ class EventBusBridgeTest {
         vertx.eventBus().send("orders.new", "eggs");
 
         await().until(() -> !seen.isEmpty());
-        assertThat(seen.remove()).contains("orders.new is not stored").contains("closed");
+        assertThat(seen.remove())
+                .contains("could not store a message to orders.new")
+                .contains("closed");
     }
 
     @Test
     void wrongOptionsAreRefused() {
         var round = new EventBusBridgeOptions().addToTopic("a", "b").addFromTopic("c", "a");
-        assertThatThrownBy(() -> bus.bridge(round)).hasMessageContaining("go round for ever");
+        assertThatThrownBy(() -> bus.bridge(round)).hasMessageContaining("loop forever");
         assertThatThrownBy(() -> new EventBusBridgeOptions(new JsonObject().put("topics", 1)))
-                .hasMessageContaining("no such option");
+                .hasMessageContaining("unknown bridge option");
         assertThatThrownBy(() -> new EventBusBridgeOptions(new JsonObject().put("toTopics", 1)))
-                .hasMessageContaining("is an object");
+                .hasMessageContaining("must be an object");
     }
 
     @Test

@@ -4,22 +4,22 @@ import io.walrus.protocol.TopicName;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The topic of an address: the same name, with {@code _-} and two hexadecimal digits for each byte
- * that a topic's name cannot have. {@code orders/new} is the topic {@code orders_-2fnew}.
+ * Maps an address to a topic of the same name. Each byte that is not allowed in a topic name is
+ * escaped as {@code _-} and two hexadecimal digits, so {@code orders/new} becomes {@code
+ * orders_-2fnew}.
  *
- * <p>No two addresses share a topic: the {@code _} of a {@code _-} in an address is written so as
- * well.
+ * <p>No two addresses share a topic, because the underscore of a literal {@code _-} is escaped too.
  */
 final class AddressTopic {
 
-    /** Topics that begin so belong to the cluster. */
+    /** Topics with this prefix belong to the cluster. */
     private static final String RESERVED = "__group.";
 
     private AddressTopic() {}
 
     static String of(String address) {
         if (address == null || address.isEmpty()) {
-            throw new IllegalArgumentException("an address has at least one character; came none");
+            throw new IllegalArgumentException("an address must have at least one character");
         }
         byte[] octets = address.getBytes(StandardCharsets.UTF_8);
         var topic = new StringBuilder(octets.length);
@@ -36,7 +36,7 @@ final class AddressTopic {
         }
         if (topic.length() > TopicName.LENGTH_MAX) {
             throw new IllegalArgumentException(
-                    "an address is at most %d characters as a topic's name; came %d: %s"
+                    "an address must have at most %d characters after escaping; got %d: %s"
                             .formatted(TopicName.LENGTH_MAX, topic.length(), topic));
         }
         return topic.toString();

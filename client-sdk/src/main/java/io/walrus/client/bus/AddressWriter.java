@@ -1,9 +1,7 @@
 package io.walrus.client.bus;
 
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
@@ -12,10 +10,10 @@ import io.walrus.protocol.ErrorCode;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Appends to topics in the order of the calls, and creates each before its first entry. */
+/** Appends entries in the order of the calls, and creates each topic before its first entry. */
 final class AddressWriter {
 
-    /** As many as a client has in flight by default. */
+    /** The same as the default limit on the requests that a client has in flight. */
     static final int WAITING_MAX = 65_536;
 
     private static final int WAITING_BYTES_MAX = 64 << 20;
@@ -27,25 +25,15 @@ final class AddressWriter {
         this.client = client;
     }
 
-    /** Completes on the caller's context, as the client's futures do. Any thread may call. */
+    /** Any thread may call this method. The future completes on the caller's context. */
     Future<Void> write(String topic, Buffer entry) {
-        Context caller = Vertx.currentContext();
-        Promise<Void> written = Promise.promise();
-        put(topic, entry)
-                .recover(
-                        failure ->
-                                isDeleted(failure)
-                                        ? put(topic, entry)
-                                        : Future.failedFuture(failure))
-                .onComplete(
-                        result -> {
-                            if (caller == null || caller == Vertx.currentContext()) {
-                                written.handle(result);
-                            } else {
-                                caller.runOnContext(turn -> written.handle(result));
-                            }
-                        });
-        return written.future();
+        return CallerContext.of(
+                put(topic, entry)
+                        .recover(
+                                failure ->
+                                        isDeleted(failure)
+                                                ? put(topic, entry)
+                                                : Future.failedFuture(failure)));
     }
 
     private Future<Void> put(String topic, Buffer entry) {
@@ -59,14 +47,14 @@ final class AddressWriter {
                         });
     }
 
-    /** Nothing was stored then. */
+    /** In this case nothing was stored, so the write can be repeated. */
     private static boolean isDeleted(Throwable failure) {
         return TopicCreation.isRefused(failure, ErrorCode.NO_TOPIC);
     }
 
     /**
-     * A topic that is being created, or exists. Its lock keeps entries in order while those that
-     * waited for the topic are sent.
+     * A topic that exists or is being created. Its lock keeps new entries behind those that waited
+     * for the topic.
      */
     private final class OpenTopic {
 
@@ -98,9 +86,9 @@ final class AddressWriter {
         private WalrusClientException tooMany() {
             return WalrusClientException.notSent(
                     Kind.OVERLOADED,
-                    "%,d messages wait already for the topic %s to be created; wait for some before"
+                    "%,d messages are already waiting for the topic %s to be created;"
                                     .formatted(waiting, name)
-                            + " you go on",
+                            + " let some complete before sending more",
                     null);
         }
     }

@@ -9,34 +9,35 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A message as it stands in its topic: one line of JSON, a line feed, and the body.
+ * A message as it is stored in its topic: one line of JSON, a line feed, and the body.
  *
  * <pre>
  * {"codec":"jsonobject","send":true,"headers":{"tenant":"north"}}
  * {"eggs":2}
  * </pre>
  *
- * <p>Only {@code codec} has to be there; other names are left for later. The header {@code key} is
- * a name of its own. An entry that does not begin so is the body itself, a {@link Buffer}.
+ * <p>Only {@code codec} is required, and unknown fields are ignored. The header {@code key} is
+ * stored as a top-level field. An entry that does not start with such a line is treated as a {@link
+ * Buffer} body.
  *
- * @param codec the name of the codec that reads the body
- * @param target who gets it: {@code "send":true}, {@code "send":false}, or no such name
- * @param headers by names without regard to case; one with several values is a list
- * @param body see {@link MessageBodies}
+ * @param codec the name of the codec that decodes the body
+ * @param target the recipients, stored as {@code "send":true}, {@code "send":false} or no field
+ * @param headers case-insensitive; a header with several values is stored as an array
+ * @param body the body as encoded by {@link MessageBodies}
  */
 record BusEntry(String codec, Target target, MultiMap headers, Buffer body) {
 
-    /** Whom a message is for. */
+    /** The recipients of a message. */
     enum Target {
-        /** One worker, since it was sent. */
+        /** One worker, because the message was sent. */
         WORKER,
-        /** Each named subscriber, since it was published. */
+        /** Every named subscriber, because the message was published. */
         SUBSCRIBERS,
-        /** Both: whoever wrote the entry did not say. */
+        /** Both, because the entry does not specify its recipients. */
         ALL
     }
 
-    /** The header that stands beside the others, since groups look for it. */
+    /** This header is stored as a top-level field, where groups look for it. */
     static final String KEY = "key";
 
     private static final String CODEC = "codec";

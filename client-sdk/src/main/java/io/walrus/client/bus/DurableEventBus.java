@@ -12,25 +12,33 @@ import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.bus.BusEntry.Target;
+import io.walrus.protocol.GroupCommand;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * An event bus whose messages are kept: consumers may start later, or again after a crash, and get
- * what came meanwhile.
+ * An event bus that stores its messages. A consumer that starts later, or restarts after a crash,
+ * receives the messages that arrived in the meantime.
  *
- * <p>A future of {@link #send} or {@link #publish} completes when the message is durable, and fails
- * as those of {@link WalrusClient} do. A message comes at least once, and again until a consumer is
- * done with it. Any thread may call. Closing the client ends the consumers.
+ * <p>The future returned by {@link #send} or {@link #publish} completes when the message is
+ * durable, and fails in the same ways as the futures of {@link WalrusClient}. Delivery is at least
+ * once: a message is redelivered until a consumer acknowledges it or it becomes a dead letter.
+ *
+ * <p>The durable bus shares its codecs with the Vert.x event bus, but not its addresses,
+ * interceptors or tracing. Use a {@linkplain #bridge bridge} to connect the two.
+ *
+ * <p>This class is thread-safe. Closing the client stops all consumers.
  */
 public final class DurableEventBus {
 
-    /** The group of each address that shares what is sent there. */
+    /** The name of the group that distributes the sent messages of an address. */
     public static final String WORKERS = "workers";
 
     /**
-     * The header with a message's key. Where {@link DurableEventBusOptions#getGroup} asks for order
-     * by key, a message comes when those before it with the same key are done.
+     * The header that holds a message's key. If {@link DurableEventBusOptions#getGroup} enables
+     * ordering by key, a message is delivered only after all earlier messages with the same key
+     * have been acknowledged or have become dead letters.
      */
     public static final String KEY = BusEntry.KEY;
 
@@ -48,54 +56,66 @@ public final class DurableEventBus {
         this.writer = new AddressWriter(client);
     }
 
-    /** An event bus over a client, which stays the caller's to close. */
+    /**
+     * Creates a bus that uses the given client. The caller remains responsible for closing the
+     * client.
+     */
     public static DurableEventBus create(
             Vertx vertx, WalrusClient client, DurableEventBusOptions options) {
         return new DurableEventBus(vertx, client, new DurableEventBusOptions(options));
     }
 
     /**
-     * The topic that keeps the messages of an address: of the same name, where a topic can have it.
+     * Returns the topic that stores the messages of an address. It has the same name, except that
+     * characters which are not allowed in a topic name are escaped.
      */
     public static String topicOf(String address) {
         return AddressTopic.of(address);
     }
 
     /**
-     * Has bodies of a class written and read by a codec. One that is registered with the event bus
-     * of this Vert.x is found without this, except on the module path.
+     * Registers a codec for bodies of exactly this class. This is needed only on the module path;
+     * otherwise, codecs that are registered with the Vert.x event bus are found automatically.
+     *
+     * @throws IllegalStateException if a different codec already has the same name
      */
     public <T> DurableEventBus registerCodec(Class<T> type, MessageCodec<T, ?> codec) {
         bodies.register(type, codec);
         return this;
     }
 
-    /** Sends a message to one worker of the address, see {@link #consumer(String, Function)}. */
+    /** Sends a message to one {@linkplain #consumer(String, Function) consumer} of the address. */
     public Future<Void> send(String address, Object body) {
         return send(address, body, new DeliveryOptions());
     }
 
     /**
-     * Likewise, with headers and the name of a codec.
+     * Sends a message with the headers and codec name of the given options. The other options are
+     * ignored: the client's request timeout limits the wait, and consumers in any process can
+     * receive the message.
      *
-     * @throws IllegalArgumentException if the event bus of this Vert.x has no codec for the body
+     * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
+     *     encodeToWire} throws or is a stub that writes nothing
      */
     public Future<Void> send(String address, Object body, DeliveryOptions options) {
         return write(Target.WORKER, address, body, options);
     }
 
     /**
-     * Publishes a message to each named subscriber of the address, see {@link #consumer(String,
-     * String, Function)}.
+     * Publishes a message to every {@linkplain #consumer(String, String, Function) subscriber} of
+     * the address.
      */
     public Future<Void> publish(String address, Object body) {
         return publish(address, body, new DeliveryOptions());
     }
 
     /**
-     * Likewise, with headers and the name of a codec.
+     * Publishes a message with the headers and codec name of the given options. The other options
+     * are ignored: the client's request timeout limits the wait, and consumers in any process can
+     * receive the message.
      *
-     * @throws IllegalArgumentException if the event bus of this Vert.x has no codec for the body
+     * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
+     *     encodeToWire} throws or is a stub that writes nothing
      */
     public Future<Void> publish(String address, Object body, DeliveryOptions options) {
         return write(Target.SUBSCRIBERS, address, body, options);
@@ -110,15 +130,18 @@ public final class DurableEventBus {
     }
 
     /**
-     * Has a handler work on what is sent to an address, together with all others that call this in
-     * any process: each message goes to one of them.
+     * Registers a handler for the messages that are sent to an address. Each message goes to one of
+     * the address's consumers, in any process.
      *
-     * <p>The handler's future decides: success acknowledges the message, failure brings it again.
-     * So do {@link DurableMessage#reply} and {@link DurableMessage#fail}, whichever is first; a
-     * handler that returns null answers by them alone. It runs on the caller's context; a verticle
-     * closes the worker when it stops.
+     * <p>The message is acknowledged if the handler's future succeeds. It is redelivered if the
+     * future fails or the handler throws. The handler can also call {@link DurableMessage#reply} or
+     * {@link DurableMessage#fail}, and must do so if it returns null. The first outcome counts.
      *
-     * @return completes when messages come; closing the worker waits for those at hand
+     * <p>The handler runs on the caller's context, which is duplicated for each message. The
+     * consumer is closed automatically when the caller's verticle is undeployed.
+     *
+     * @return a future that completes when the consumer has started; closing the worker waits for
+     *     the messages in flight
      */
     public <T> Future<GroupWorker> consumer(
             String address, Function<DurableMessage<T>, Future<?>> handler) {
@@ -126,30 +149,44 @@ public final class DurableEventBus {
     }
 
     /**
-     * Has a handler work on what is published to an address. Each subscriber gets every message;
-     * handlers of the same subscriber, in any process, share them.
+     * Registers a handler for the messages that are published to an address. Every subscriber
+     * receives every message. Handlers with the same subscriber name share the messages, even
+     * across processes.
      *
-     * @param subscriber 1 to 64 of {@code A-Z a-z 0-9 . _ -}; it is remembered with what it has
-     *     done
-     * @param handler as for {@link #consumer(String, Function)}
+     * @param subscriber a name of 1 to 64 characters from {@code A-Z a-z 0-9 . _ -}, under which
+     *     the cluster stores the subscriber's progress
+     * @param handler see {@link #consumer(String, Function)}
      */
     public <T> Future<GroupWorker> consumer(
             String address, String subscriber, Function<DurableMessage<T>, Future<?>> handler) {
-        if (subscriber.equals(WORKERS)) {
-            throw new IllegalArgumentException(
-                    "the name " + WORKERS + " is that of the group for what is sent; take another");
-        }
+        checkSubscriber(subscriber);
         return work(address, subscriber, Target.SUBSCRIBERS, handler);
     }
 
     /**
-     * Copies messages between addresses of the Vert.x event bus and of this one, until the bridge
-     * is closed.
+     * Starts copying messages between the Vert.x event bus and this bus.
      *
-     * @return completes when it does
+     * @return a future that completes when the bridge has started
+     * @throws IllegalArgumentException if an address or the subscriber name is invalid, or if
+     *     messages could loop
      */
     public Future<EventBusBridge> bridge(EventBusBridgeOptions options) {
         return EventBusBridge.start(vertx, this, new EventBusBridgeOptions(options));
+    }
+
+    static void checkSubscriber(String subscriber) {
+        if (subscriber.equals(WORKERS)) {
+            throw new IllegalArgumentException(
+                    "the subscriber name "
+                            + WORKERS
+                            + " is reserved for sent messages; choose another");
+        }
+        // The command's constructor checks the name of the group.
+        new GroupCommand.State("topic", subscriber);
+    }
+
+    boolean hasDefaultCodec(Object body) {
+        return bodies.hasDefaultCodec(body);
     }
 
     private <T> Future<GroupWorker> work(
@@ -157,6 +194,7 @@ public final class DurableEventBus {
             String name,
             Target target,
             Function<DurableMessage<T>, Future<?>> handler) {
+        Objects.requireNonNull(handler, "handler");
         String topic = topicOf(address);
         TopicGroup group = client.group(topic, name);
         Context context = vertx.getOrCreateContext();
@@ -189,9 +227,10 @@ public final class DurableEventBus {
                         address,
                         entry.headers(),
                         body,
+                        entry.codec(),
                         target == Target.WORKER,
                         taken.place(),
                         taken.deliveries());
-        return message.answer(handler.apply(message));
+        return message.dispatch(handler, vertx.getOrCreateContext());
     }
 }

@@ -3,22 +3,25 @@ package io.walrus.client.bus;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TopicGroupOptions;
 
-/** How many messages a consumer has at a time, when they come again, and how often. */
+/** The concurrency and redelivery settings for the consumers of a {@link DurableEventBus}. */
 public final class DurableEventBusOptions {
 
     private GroupWorkerOptions worker = new GroupWorkerOptions();
     private TopicGroupOptions group = new TopicGroupOptions();
 
-    /** The defaults: 10 messages at a time, and 10 deliveries, a second apart. */
+    /**
+     * Creates the default options: 10 messages in flight per consumer, and up to 10 deliveries, one
+     * second apart.
+     */
     public DurableEventBusOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates an independent copy. */
     public DurableEventBusOptions(DurableEventBusOptions other) {
         worker = new GroupWorkerOptions(other.worker);
         group = new TopicGroupOptions(other.group);
     }
 
-    /** How many messages a consumer has at a time, and when one comes again that failed. */
+    /** Returns each consumer's options, such as its concurrency and its redelivery delay. */
     public GroupWorkerOptions getWorker() {
         return worker;
     }
@@ -30,9 +33,9 @@ public final class DurableEventBusOptions {
     }
 
     /**
-     * Where a new subscriber begins, by default at the first message kept, after how many
-     * deliveries a message becomes a dead letter, and whether messages of one {@link
-     * DurableEventBus#KEY} wait for each other. A group that exists keeps its settings.
+     * Returns the options for new groups: where a subscriber starts (by default at the oldest
+     * stored message), the maximum number of deliveries, and whether messages are ordered by {@link
+     * DurableEventBus#KEY}. An existing group keeps its settings.
      */
     public TopicGroupOptions getGroup() {
         return group;

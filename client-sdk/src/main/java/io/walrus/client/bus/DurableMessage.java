@@ -1,5 +1,6 @@
 package io.walrus.client.bus;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -8,42 +9,52 @@ import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.walrus.client.Place;
+import java.util.function.Function;
 
 /**
- * A message of a {@link DurableEventBus}, which comes again until it is acknowledged.
+ * A message from a {@link DurableEventBus}. It is redelivered until it is acknowledged.
  *
- * <p>Nobody waits for a reply: its sender was told when the message was durable, and may be gone.
- * So a reply's body goes nowhere, and there is no reply address. Any thread may call.
+ * <p>The sender does not wait for a reply: it was notified when the message became durable, and may
+ * no longer be running. The message therefore has no reply address, and the body of a reply is
+ * discarded. Any thread may reply to the message or fail it.
  */
 public final class DurableMessage<T> implements Message<T> {
 
     private final String address;
     private final MultiMap headers;
     private final T body;
+    private final String codecName;
     private final boolean isSend;
     private final Place place;
     private final int deliveries;
     private final Promise<Void> answer = Promise.promise();
 
     DurableMessage(
-            String address, MultiMap headers, T body, boolean isSend, Place place, int deliveries) {
+            String address,
+            MultiMap headers,
+            T body,
+            String codecName,
+            boolean isSend,
+            Place place,
+            int deliveries) {
         this.address = address;
         this.headers = headers;
         this.body = body;
+        this.codecName = codecName;
         this.isSend = isSend;
         this.place = place;
         this.deliveries = deliveries;
     }
 
     /**
-     * Where the message is in its topic: the same for each delivery, and unique until the topic is
-     * deleted.
+     * Returns the message's place in its topic. The place is the same for every delivery and is
+     * unique until the topic is deleted, so it can be used to detect duplicates.
      */
     public Place place() {
         return place;
     }
 
-    /** How often the message has come, this time included, from 1. */
+    /** Returns the number of this delivery, starting at 1. */
     public int deliveries() {
         return deliveries;
     }
@@ -63,7 +74,7 @@ public final class DurableMessage<T> implements Message<T> {
         return body;
     }
 
-    /** Always null. */
+    /** Always returns null. */
     @Override
     public String replyAddress() {
         return null;
@@ -74,31 +85,63 @@ public final class DurableMessage<T> implements Message<T> {
         return isSend;
     }
 
-    /** Acknowledges the message, which never comes again; the reply itself goes nowhere. */
+    /**
+     * Acknowledges the message and discards the reply. As in Vert.x, a reply that is a {@link
+     * ReplyException} is a failure instead, with the same effect as {@link #fail}.
+     */
     @Override
     public void reply(Object reply, DeliveryOptions options) {
-        answer.tryComplete();
+        if (reply instanceof ReplyException failure) {
+            answer.tryFail(failure);
+        } else {
+            answer.tryComplete();
+        }
     }
 
-    /** Not possible: the future fails, and the message is not acknowledged by it. */
+    /**
+     * Not supported, because the sender is not listening. Returns a failed future and does not
+     * acknowledge the message. A {@link ReplyException} still fails the message.
+     */
     @Override
     public <R> Future<Message<R>> replyAndRequest(Object reply, DeliveryOptions options) {
+        if (reply instanceof ReplyException failure) {
+            answer.tryFail(failure);
+        }
         return Future.failedFuture(
                 new UnsupportedOperationException(
-                        "nobody waits for the reply to a durable message; send a message to an"
-                                + " address of the sender instead"));
+                        "the sender of a durable message does not wait for a reply; send a new"
+                                + " message to an address that it consumes instead"));
     }
 
-    /** Gives the message back: it comes again, or is a dead letter after its last delivery. */
+    /**
+     * Fails the message. It is redelivered, or becomes a dead letter if this was its last delivery.
+     * The dead letter records the code and the text.
+     */
     @Override
     public void fail(int failureCode, String message) {
         answer.tryFail(new ReplyException(ReplyFailure.RECIPIENT_FAILURE, failureCode, message));
     }
 
-    /** The first answer counts: the handler's, a reply, or a failure. */
-    Future<Void> answer(Future<?> handled) {
-        if (handled != null) {
-            handled.onComplete(done -> answer.tryComplete(), answer::tryFail);
+    /** Returns the name of the codec that decoded the body. */
+    String codecName() {
+        return codecName;
+    }
+
+    /** Calls the handler. The first outcome counts: a reply, a failure, or the handler's result. */
+    Future<Void> dispatch(Function<DurableMessage<T>, Future<?>> handler, Context context) {
+        try {
+            Future<?> handled = handler.apply(this);
+            if (handled != null) {
+                handled.onComplete(done -> answer.tryComplete(), answer::tryFail);
+            }
+        } catch (RuntimeException | Error thrown) {
+            if (!answer.tryFail(thrown)) {
+                // The reply stands, and the exception is reported as Vert.x would report it.
+                context.runOnContext(
+                        turn -> {
+                            throw thrown;
+                        });
+            }
         }
         return answer.future();
     }

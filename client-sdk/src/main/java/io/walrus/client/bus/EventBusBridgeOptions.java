@@ -1,12 +1,12 @@
 package io.walrus.client.bus;
 
+import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Which addresses of the Vert.x event bus are copied into topics, and which of the {@link
- * DurableEventBus} are brought to the event bus.
+ * The addresses that an {@link EventBusBridge} copies, in each direction.
  *
  * <pre>
  * {"toTopics": {"orders.new": "orders"}, "fromTopics": {"orders": "orders.pack"}, "subscriber": "shop"}
@@ -17,69 +17,81 @@ public final class EventBusBridgeOptions {
     private final Map<String, String> toTopics = new LinkedHashMap<>();
     private final Map<String, String> fromTopics = new LinkedHashMap<>();
     private String subscriber = "event-bus";
+    private long sendTimeoutMillis = DeliveryOptions.DEFAULT_TIMEOUT;
 
-    /** Nothing is copied yet. */
+    /** Creates options without any addresses. */
     public EventBusBridgeOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates an independent copy. */
     public EventBusBridgeOptions(EventBusBridgeOptions other) {
         toTopics.putAll(other.toTopics);
         fromTopics.putAll(other.fromTopics);
         subscriber = other.subscriber;
+        sendTimeoutMillis = other.sendTimeoutMillis;
     }
 
-    /** Reads options from a configuration, by the names of the properties. */
+    /** Reads the options from JSON whose keys are the property names. Unknown keys are rejected. */
     public EventBusBridgeOptions(JsonObject json) {
         for (String name : json.fieldNames()) {
             switch (name) {
                 case "toTopics" -> addresses(json, name).forEach(this::addToTopic);
                 case "fromTopics" -> addresses(json, name).forEach(this::addFromTopic);
                 case "subscriber" -> setSubscriber(json.getString(name));
+                case "sendTimeoutMillis" -> setSendTimeoutMillis(millis(json, name));
                 default ->
                         throw new IllegalArgumentException(
-                                "no such option of the bridge: "
+                                "unknown bridge option "
                                         + name
-                                        + "; there are toTopics, fromTopics and subscriber");
+                                        + "; expected toTopics, fromTopics, subscriber or"
+                                        + " sendTimeoutMillis");
             }
         }
+    }
+
+    private static long millis(JsonObject json, String name) {
+        if (json.getValue(name) instanceof Number millis) {
+            return millis.longValue();
+        }
+        throw new IllegalArgumentException(
+                "%s must be a number; got %s".formatted(name, json.getValue(name)));
     }
 
     private static Map<String, String> addresses(JsonObject json, String name) {
         var addresses = new LinkedHashMap<String, String>();
         if (!(json.getValue(name) instanceof JsonObject pairs)) {
             throw new IllegalArgumentException(
-                    "%s is an object such as {\"from\": \"to\"}; came: %s"
+                    "%s must be an object such as {\"from\": \"to\"}; got %s"
                             .formatted(name, json.getValue(name)));
         }
         pairs.forEach(pair -> addresses.put(pair.getKey(), String.valueOf(pair.getValue())));
         return addresses;
     }
 
-    /** What comes to an address of the event bus goes to one of the durable event bus. */
+    /** Copies messages from an address of the Vert.x event bus to a durable address. */
     public EventBusBridgeOptions addToTopic(String eventBusAddress, String durableAddress) {
         toTopics.put(eventBusAddress, durableAddress);
         return this;
     }
 
-    /** From the addresses of the event bus to those of the durable one. */
+    /** Returns the durable address for each Vert.x address that is copied to a topic. */
     public Map<String, String> getToTopics() {
         return Map.copyOf(toTopics);
     }
 
-    /** What comes to an address of the durable event bus goes to one of the event bus. */
+    /** Copies messages from a durable address to an address of the Vert.x event bus. */
     public EventBusBridgeOptions addFromTopic(String durableAddress, String eventBusAddress) {
         fromTopics.put(durableAddress, eventBusAddress);
         return this;
     }
 
-    /** From the addresses of the durable event bus to those of the event bus. */
+    /** Returns the Vert.x address for each durable address that is copied from a topic. */
     public Map<String, String> getFromTopics() {
         return Map.copyOf(fromTopics);
     }
 
     /**
-     * The name under which the bridge subscribes to what is published. Applications that each want
-     * all of it take different names. Default {@code event-bus}.
+     * Returns the name under which the bridge subscribes to published messages. Applications that
+     * each need every message must use different names. The default is {@code event-bus}.
      */
     public String getSubscriber() {
         return subscriber;
@@ -88,6 +100,25 @@ public final class EventBusBridgeOptions {
     /** See {@link #getSubscriber()}. */
     public EventBusBridgeOptions setSubscriber(String subscriber) {
         this.subscriber = subscriber;
+        return this;
+    }
+
+    /**
+     * Returns how long the bridge waits for a consumer to reply to a sent message, or to receive a
+     * published one. After that the delivery has failed. The time does not run for a published
+     * message while a consumer is paused. The default is 30 seconds, as in Vert.x.
+     */
+    public long getSendTimeoutMillis() {
+        return sendTimeoutMillis;
+    }
+
+    /** See {@link #getSendTimeoutMillis()}. The minimum is 1. */
+    public EventBusBridgeOptions setSendTimeoutMillis(long sendTimeoutMillis) {
+        if (sendTimeoutMillis < 1) {
+            throw new IllegalArgumentException(
+                    "sendTimeoutMillis must be at least 1; got " + sendTimeoutMillis);
+        }
+        this.sendTimeoutMillis = sendTimeoutMillis;
         return this;
     }
 }

@@ -7,18 +7,21 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 
 /**
- * Runs an {@link EventBusBridge} with a client of its own.
+ * Runs an {@link EventBusBridge} with its own client.
  *
- * <p>The configuration has the keys of {@link EventBusBridgeOptions}, and under {@code client}
- * those of {@link WalrusClientOptions}. An unknown key fails the deployment. Undeploying waits for
- * the messages that consumers have.
+ * <p>The configuration contains the keys of {@link EventBusBridgeOptions}, and those of {@link
+ * WalrusClientOptions} under {@code client}. An unknown key fails the deployment. Undeploying waits
+ * for the messages in flight.
+ *
+ * <p>Deploy only one instance if messages are published to a {@code toTopics} address, because
+ * every instance stores its own copy of them.
  */
 public final class EventBusBridgeVerticle extends VerticleBase {
 
     private WalrusClient client;
     private EventBusBridge bridge;
 
-    /** Vert.x calls this when it deploys the class by name. */
+    /** Called by Vert.x when the verticle is deployed by name. */
     public EventBusBridgeVerticle() {}
 
     @Override

@@ -5,21 +5,26 @@ import io.vertx.core.eventbus.EventBus;
 import io.vertx.core.eventbus.MessageCodec;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Bodies as bytes. Those that Vert.x knows itself are written as text, or as the bytes that they
- * are, so that people can read and write them; all others as their codec writes them.
+ * Encodes and decodes message bodies. The types that Vert.x supports by default are stored as text
+ * or raw bytes, so that people and other programs can read and write them. All other types use
+ * their codec's wire format.
  */
 final class MessageBodies {
 
     static final String BUFFER = "buffer";
 
-    /** A body as bytes, and the name of the codec that reads them. */
+    /** An encoded body and the name of the codec that decodes it. */
     record Encoded(String codec, Buffer body) {}
 
-    /** A kind of body that is written as text or as it is, under the name that Vert.x gives it. */
+    /** A type that is stored as text or raw bytes, under the name of its Vert.x codec. */
     private record Plain(String codec, Class<?> type, Function<Buffer, Object> reader) {}
 
     private static final List<Plain> PLAIN =
@@ -54,30 +59,98 @@ final class MessageBodies {
     private static void requireOther(MessageCodec<?, ?> codec) {
         if (PLAIN.stream().anyMatch(plain -> plain.codec().equals(codec.name()))) {
             throw new IllegalArgumentException(
-                    "a codec named %s is Vert.x's own; leave the name out, or give yours another"
+                    "the codec name %s is reserved by Vert.x; omit it, or rename your codec"
                             .formatted(codec.name()));
         }
     }
 
+    /** Returns whether a body can be encoded without naming a codec. */
+    boolean hasDefaultCodec(Object body) {
+        try {
+            return plainFor(body).isPresent() || registered.forBody(body) != null;
+        } catch (IllegalArgumentException | IllegalStateException noCodec) {
+            return false;
+        }
+    }
+
     /**
-     * Writes a body by the codec that the event bus takes for it.
+     * Encodes a body with the codec that the event bus would use for it.
      *
-     * @param codecName null: the one for its class
+     * @param codecName the codec to use, or null to choose one by the body's class
+     * @throws IllegalArgumentException if there is no codec, or if it cannot encode the body
      */
     Encoded encode(Object body, String codecName) {
-        if (codecName == null) {
-            for (Plain plain : PLAIN) {
-                if (body == null || plain.type().isInstance(body)) {
-                    return new Encoded(plain.codec(), bytes(body));
-                }
+        if (codecName != null) {
+            MessageCodec<Object, Object> codec = registered.named(codecName);
+            requireOther(codec);
+            // Vert.x delivers a null body within a process without calling the codec.
+            if (body != null) {
+                return encodeWith(codec, body);
             }
         }
-        MessageCodec<Object, Object> codec =
-                codecName == null ? registered.forBody(body) : registered.named(codecName);
+        return plainFor(body)
+                .map(plain -> new Encoded(plain.codec(), bytes(body)))
+                .orElseGet(() -> encodeWith(registered.forBody(body), body));
+    }
+
+    private static Optional<Plain> plainFor(Object body) {
+        return PLAIN.stream()
+                .filter(plain -> body == null || plain.type().isInstance(body))
+                .findFirst();
+    }
+
+    private static Encoded encodeWith(MessageCodec<Object, Object> codec, Object body) {
         requireOther(codec);
         Buffer bytes = Buffer.buffer();
-        codec.encodeToWire(bytes, body);
+        try {
+            codec.encodeToWire(bytes, body);
+        } catch (Throwable thrown) {
+            // Stubs also throw errors, such as AssertionError or Kotlin's NotImplementedError.
+            throw cannotEncode(codec, body, "threw " + thrown, thrown);
+        }
+        if (bytes.length() == 0 && !survivesEmptyEncoding(codec, body)) {
+            throw cannotEncode(codec, body, "wrote no bytes", null);
+        }
         return new Encoded(codec.name(), bytes);
+    }
+
+    /**
+     * Tells a body whose wire format really is empty, such as a default Protocol Buffers message,
+     * from one whose codec is meant for local delivery only.
+     */
+    private static boolean survivesEmptyEncoding(MessageCodec<Object, Object> codec, Object body) {
+        try {
+            Object decoded = codec.decodeFromWire(0, Buffer.buffer());
+            return decoded != null
+                    && (Objects.deepEquals(decoded, body)
+                            || (decoded.getClass() == body.getClass()
+                                    && isStateless(body.getClass()))
+                            || Objects.deepEquals(decoded, codec.transform(body)));
+        } catch (Throwable notImplemented) {
+            return false;
+        }
+    }
+
+    private static boolean isStateless(Class<?> type) {
+        return type == null
+                || (!type.isArray()
+                        && Arrays.stream(type.getDeclaredFields())
+                                .allMatch(field -> Modifier.isStatic(field.getModifiers()))
+                        && isStateless(type.getSuperclass()));
+    }
+
+    private static IllegalArgumentException cannotEncode(
+            MessageCodec<?, ?> codec, Object body, String problem, Throwable cause) {
+        return new IllegalArgumentException(
+                ("the codec %s (%s) cannot store a body of type %s: encodeToWire %s; a durable"
+                                + " message needs a codec that implements encodeToWire and"
+                                + " decodeFromWire")
+                        .formatted(
+                                codec.name(),
+                                codec.getClass().getName(),
+                                body.getClass().getName(),
+                                problem),
+                cause);
     }
 
     private static Buffer bytes(Object body) {
@@ -89,7 +162,7 @@ final class MessageBodies {
         return body == null ? Buffer.buffer() : Buffer.buffer(body.toString());
     }
 
-    /** Reads what {@link #encode} wrote, here or in another process. */
+    /** Decodes a body that {@link #encode} wrote, possibly in another process. */
     Object decode(String codec, Buffer body) {
         try {
             for (Plain plain : PLAIN) {
@@ -97,16 +170,18 @@ final class MessageBodies {
                     return plain.reader().apply(body);
                 }
             }
-            return registered.named(codec).decodeFromWire(0, body);
+            return Objects.requireNonNull(
+                    registered.named(codec).decodeFromWire(0, body),
+                    "decodeFromWire returned null");
         } catch (RuntimeException unreadable) {
             throw new IllegalArgumentException(
-                    "a body of %d bytes cannot be read by the codec %s: %s"
-                            .formatted(body.length(), codec, unreadable.getMessage()),
+                    "the codec %s cannot decode a body of %d bytes: %s"
+                            .formatted(codec, body.length(), unreadable.getMessage()),
                     unreadable);
         }
     }
 
-    /** A line that a person wrote may end in a line feed. */
+    /** Text that was typed by hand may end in a line feed. */
     private static String line(Buffer body) {
         return body.toString().trim();
     }

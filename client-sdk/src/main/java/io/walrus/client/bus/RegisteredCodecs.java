@@ -2,18 +2,15 @@ package io.walrus.client.bus;
 
 import io.vertx.core.eventbus.EventBus;
 import io.vertx.core.eventbus.MessageCodec;
-import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The codecs that were registered here, and those of an event bus. Vert.x has no public API that
- * tells them, so they are read by reflection, and only when a body needs one.
+ * Finds codecs among those of the durable bus and those of the Vert.x event bus. Vert.x has no
+ * public API for listing its codecs, so they are read by reflection when a body needs one.
  */
 final class RegisteredCodecs {
-
-    private static final String FIELD = "codecManager";
 
     private final EventBus eventBus;
     private final Map<String, MessageCodec<?, ?>> own = new ConcurrentHashMap<>();
@@ -23,13 +20,24 @@ final class RegisteredCodecs {
         this.eventBus = eventBus;
     }
 
-    /** Registers a codec for bodies of exactly this class, whatever the event bus has for them. */
+    /**
+     * Registers a codec for exactly this class. It takes precedence over those of the event bus.
+     */
     void register(Class<?> type, MessageCodec<?, ?> codec) {
+        MessageCodec<?, ?> sameName = own.get(codec.name());
+        if (sameName != null
+                && sameName != ownByType.get(type)
+                && sameName.getClass() != codec.getClass()) {
+            // A stored message names its codec, so one of the two would decode the other's bodies.
+            throw new IllegalStateException(
+                    "the codec name %s is already used by %s; each codec must have a unique name"
+                            .formatted(codec.name(), sameName.getClass().getName()));
+        }
         own.put(codec.name(), codec);
         ownByType.put(type, codec);
     }
 
-    /** The codec for a body: the one registered here, or else the event bus's. */
+    /** Returns the codec registered here for the body, or else that of the event bus. */
     MessageCodec<Object, Object> forBody(Object body) {
         MessageCodec<?, ?> known = ownByType.get(body.getClass());
         if (known != null) {
@@ -39,7 +47,7 @@ final class RegisteredCodecs {
         return cast(call("lookupCodec", types, body, null, false));
     }
 
-    /** The codec of that name, Vert.x's own included. */
+    /** Returns the codec with this name, which may be a built-in one. */
     MessageCodec<Object, Object> named(String name) {
         MessageCodec<?, ?> known = own.get(name);
         if (known != null) {
@@ -55,7 +63,9 @@ final class RegisteredCodecs {
             }
         }
         throw new IllegalArgumentException(
-                "no codec named " + name + "; register it with the event bus of this Vert.x first");
+                "there is no codec named "
+                        + name
+                        + "; register it with the Vert.x event bus first");
     }
 
     @SuppressWarnings("unchecked")
@@ -65,7 +75,7 @@ final class RegisteredCodecs {
 
     private Object call(String method, Class<?>[] types, Object... arguments) {
         try {
-            Object codecs = codecs();
+            Object codecs = EventBusInternals.codecManager(eventBus);
             return codecs.getClass().getMethod(method, types).invoke(codecs, arguments);
         } catch (InvocationTargetException refused) {
             throw refused.getCause() instanceof RuntimeException cause
@@ -75,21 +85,9 @@ final class RegisteredCodecs {
             throw new IllegalStateException(
                     "the codecs registered with the event bus cannot be read on the module path;"
                             + " register yours with DurableEventBus.registerCodec, or start Java"
-                            + " with --add-opens"
-                            + " io.vertx.core/io.vertx.core.eventbus.impl=io.walrus.client",
+                            + " with "
+                            + EventBusInternals.ADD_OPENS,
                     hidden);
         }
-    }
-
-    private Object codecs() throws ReflectiveOperationException {
-        for (Class<?> type = eventBus.getClass(); type != null; type = type.getSuperclass()) {
-            for (Field field : type.getDeclaredFields()) {
-                if (field.getName().equals(FIELD)) {
-                    field.setAccessible(true);
-                    return field.get(eventBus);
-                }
-            }
-        }
-        throw new NoSuchFieldException(eventBus.getClass() + " has no field " + FIELD);
     }
 }

@@ -8,14 +8,14 @@ import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.ErrorCode;
 
 /**
- * Creates topics and groups for a client that may, and leaves them to an administrator where it may
- * not: sending needs only the right to write, and a consumer only the right to read.
+ * Creates topics and groups if the client is allowed to, and otherwise leaves that to an
+ * administrator. Sending then needs only write access, and consuming only read access.
  */
 final class TopicCreation {
 
     private TopicCreation() {}
 
-    /** Succeeds without the right to create, whether or not the topic exists. */
+    /** Also succeeds if the client may not create topics, whether or not the topic exists. */
     static Future<Void> topic(WalrusClient client, String topic) {
         return client.register(topic)
                 .recover(
@@ -26,13 +26,13 @@ final class TopicCreation {
     }
 
     /**
-     * Keeps the settings of a group that exists. Fails if it does not and the client may not create
-     * it.
+     * An existing group keeps its settings. Fails if the group is missing and the client may not
+     * create it.
      */
     static Future<Void> group(TopicGroup group, TopicGroupOptions options) {
         return group.state()
                 .compose(
-                        // The node refuses to add the order to a group, and says why.
+                        // The node refuses to add ordering to an existing group, with a reason.
                         state ->
                                 options.isOrderedByKey() && !state.getBoolean("by_key", false)
                                         ? create(group, options)

@@ -62,6 +62,6 @@ class AddressTopicTest {
         assertThatThrownBy(() -> AddressTopic.of("")).hasMessageContaining("at least one");
         assertThatThrownBy(() -> AddressTopic.of("/".repeat(33)))
                 .hasMessageContaining("at most 128")
-                .hasMessageContaining("came 132");
+                .hasMessageContaining("got 132");
     }
 }

@@ -48,7 +48,7 @@ class AddressWriterTest {
         List<Future<Void>> waiting = write(0, AddressWriter.WAITING_MAX);
 
         assertThatThrownBy(() -> await(writer.write("orders", Buffer.buffer("one more"))))
-                .hasMessageContaining("65,536 messages wait already");
+                .hasMessageContaining("65,536 messages are already waiting");
 
         log.registered.complete(Reply.ok());
         await(Future.all(waiting));

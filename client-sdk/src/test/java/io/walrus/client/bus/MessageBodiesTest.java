@@ -93,11 +93,11 @@ class MessageBodiesTest {
         assertThatThrownBy(() -> bodies.encode("eggs", "order"))
                 .hasMessageContaining("no codec named order");
         assertThatThrownBy(() -> bodies.decode("order", Buffer.buffer()))
-                .hasMessageContaining("register it with the event bus");
+                .hasMessageContaining("register it with the Vert.x event bus");
         assertThatThrownBy(() -> bodies.encode("eggs", "string"))
-                .hasMessageContaining("leave the name out");
+                .hasMessageContaining("reserved by Vert.x");
         assertThatThrownBy(() -> bodies.decode("int", Buffer.buffer("x")))
-                .hasMessageContaining("cannot be read by the codec int");
+                .hasMessageContaining("the codec int cannot decode");
     }
 
     private record Order(String what) {}

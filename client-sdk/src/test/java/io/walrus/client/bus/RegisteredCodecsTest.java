@@ -55,7 +55,7 @@ class RegisteredCodecsTest {
     }
 
     @Test
-    void onTheModulePathTheMessageSaysWhatToDo() throws IOException, InterruptedException {
+    void busWorksWithoutReflectionOnTheModulePath() throws IOException, InterruptedException {
         List<String> parts =
                 Arrays.asList(System.getProperty("java.class.path").split(File.pathSeparator));
         String modules =
@@ -84,7 +84,8 @@ class RegisteredCodecsTest {
         assertThat(said)
                 .contains("refused: the codecs registered with the event bus cannot be read")
                 .contains("DurableEventBus.registerCodec")
-                .contains("written: order");
+                .contains("written: order")
+                .contains("handled while paused: false", "handled: true");
     }
 
     /** What the client needs, as its module says. */
