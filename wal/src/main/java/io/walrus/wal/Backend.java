@@ -18,7 +18,7 @@ public enum Backend {
      * Through Linux's io_uring: no mappings of files with entries, and {@link #FILE_CHANNEL}'s need
      * of heap for appends of more than 32 KiB. Needs Netty's {@code
      * netty-transport-native-io_uring} beside this library, from Netty 4.2.13 to 4.2.17; {@link
-     * Wal#obstacle} tells whether it works here.
+     * Wal#obstacle} reports whether it works here.
      */
     IO_URING,
     /** The one that measurements found fastest, the default: {@link #MAPPED} everywhere so far. */

@@ -33,8 +33,9 @@ public final class RealDisk implements Disk {
     private static final int HOLDER_BYTES_MAX = 256;
 
     /**
-     * The byte that is locked. It is far beyond the holder's line, because nobody else can read
-     * locked bytes on Windows. It overlaps the lock of earlier releases, which covers every byte.
+     * The byte that is locked. It is far beyond the holder's line, because other processes cannot
+     * read locked bytes on Windows. It overlaps the lock of earlier releases, which covers every
+     * byte.
      */
     private static final long LOCKED_POSITION = 1L << 30;
 

@@ -56,7 +56,7 @@ final class RealDiskFile implements DiskFile {
                 platform, path, AsynchronousFileChannel.open(path, how, executor, attributes));
     }
 
-    /** Locks one byte until the file is closed. Returns false if somebody else holds it. */
+    /** Locks one byte until the file is closed. Returns false if it is already locked. */
     boolean tryLock(long position) throws IOException {
         try {
             return file.tryLock(position, 1, false) != null;

@@ -41,8 +41,9 @@ public final class MemberDirectory implements AutoCloseable {
                     DirectoryReplacement.SCRATCH);
 
     /**
-     * The byte that is locked. It is far beyond the owner's name, because nobody else can read
-     * locked bytes on Windows. It overlaps the lock of earlier releases, which covers every byte.
+     * The byte that is locked. It is far beyond the owner's name, because other processes cannot
+     * read locked bytes on Windows. It overlaps the lock of earlier releases, which covers every
+     * byte.
      */
     private static final long LOCKED_POSITION = 1L << 30;
 
