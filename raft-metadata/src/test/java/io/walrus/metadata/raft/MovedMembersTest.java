@@ -174,6 +174,31 @@ final class MovedMembersTest {
                 .untilAsserted(() -> assertThat(second.status().voters()).containsExactly(1, 2));
     }
 
+    @Test
+    void memberOnIpv6JoinsAndCatchesUpFromASnapshot() {
+        assumeTrue(hasIpv6(), "this machine has no IPv6 loopback address");
+        RaftMetadata first = members.start(members.options(1).raftHost("::1"));
+        List<String> join = List.of("[::1]:" + first.actualPort());
+        createTopicAndCompact(first, "before");
+
+        members.start(members.options(2).raftHost("::1").join(join));
+        RaftMetadata third = members.start(members.options(3).raftHost("::1").join(join));
+        assertThat(third.view().topic("before")).isPresent();
+
+        members.stop(3);
+        createTopicAndCompact(members.leader(), "missed");
+        RaftMetadata restarted = members.start(members.options(3).raftHost("::1").join(join));
+        assertThat(restarted.view().topic("missed")).isPresent();
+    }
+
+    /** JRaft keeps the log since the previous snapshot, so it takes two to drop an entry. */
+    private static void createTopicAndCompact(RaftMetadata leader, String topic) {
+        Members.await(leader.propose(new CreateTopic(topic, Placement.single(1))));
+        Members.await(leader.snapshot());
+        Members.await(leader.propose(new Barrier()));
+        Members.await(leader.snapshot());
+    }
+
     private static boolean hasIpv6() {
         try (var socket = new ServerSocket(0, 1, InetAddress.getByName("::1"))) {
             return socket.isBound();

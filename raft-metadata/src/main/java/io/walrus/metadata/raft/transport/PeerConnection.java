@@ -149,14 +149,14 @@ public final class PeerConnection {
         CompletableFuture<PortFrame> answer = new CompletableFuture<>();
         synchronized (lock) {
             if (!ensureOpening()) {
-                String why = host + ":" + port + " cannot be reached: " + lastFailure;
+                String why = address() + " cannot be reached: " + lastFailure;
                 return failed(answer, PortException.Kind.NOT_SENT, why);
             }
             if (pending.size() >= PENDING_MAX) {
                 return failed(
                         answer,
                         PortException.Kind.NOT_SENT,
-                        PENDING_MAX + " calls to " + host + ":" + port + " wait for an answer");
+                        PENDING_MAX + " calls to " + address() + " wait for an answer");
             }
             if (state == State.OPEN && !isThere(callee, attempt)) {
                 return notThere(answer, attempt, callee);
@@ -340,14 +340,14 @@ public final class PeerConnection {
             return failed(
                     answer,
                     PortException.Kind.NOT_SENT,
-                    "%s:%d is not %s any more, but %s"
-                            .formatted(host, port, callee.raftName(), at.raftName));
+                    "%s is not %s any more, but %s"
+                            .formatted(address(), callee.raftName(), at.raftName));
         }
         return failed(
                 answer,
                 PortException.Kind.TOO_OLD,
-                "%s:%d runs a release that understands level %d, not %d; upgrade it"
-                        .formatted(host, port, at.featureLevel, callee.featureLevel()));
+                "%s runs a release that understands level %d, not %d; upgrade it"
+                        .formatted(address(), at.featureLevel, callee.featureLevel()));
     }
 
     private void answered(PortFrame frame) {
@@ -387,7 +387,7 @@ public final class PeerConnection {
         failed(
                 call.answer(),
                 isOpen ? PortException.Kind.NO_ANSWER : PortException.Kind.NOT_SENT,
-                "no answer to " + call.frame().name() + " from " + host + ":" + port + " in time");
+                "no answer to " + call.frame().name() + " from " + address() + " in time");
     }
 
     private void broken(Attempt which, String why) {
@@ -414,7 +414,7 @@ public final class PeerConnection {
                 wasSent ? PortException.Kind.NO_ANSWER : PortException.Kind.NOT_SENT;
         for (Pending call : lost) {
             call.timeout().cancel(false);
-            failed(call.answer(), kind, host + ":" + port + ": " + why);
+            failed(call.answer(), kind, address() + ": " + why);
         }
     }
 
@@ -422,5 +422,9 @@ public final class PeerConnection {
             CompletableFuture<PortFrame> answer, PortException.Kind kind, String why) {
         answer.completeExceptionally(new PortException(kind, why));
         return answer;
+    }
+
+    private String address() {
+        return new HostPort(host, port).toString();
     }
 }

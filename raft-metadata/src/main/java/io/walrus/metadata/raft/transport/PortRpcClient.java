@@ -39,17 +39,17 @@ public final class PortRpcClient implements RpcClient {
 
     @Override
     public boolean checkConnection(Endpoint endpoint) {
-        return port.isMemberUsable(endpoint.toString());
+        return port.isMemberUsable(SnapshotUri.raftName(endpoint));
     }
 
     @Override
     public boolean checkConnection(Endpoint endpoint, boolean createIfAbsent) {
-        return port.isMemberUsable(endpoint.toString());
+        return port.isMemberUsable(SnapshotUri.raftName(endpoint));
     }
 
     @Override
     public void closeConnection(Endpoint endpoint) {
-        port.resetMember(endpoint.toString(), "the library closed it");
+        port.resetMember(SnapshotUri.raftName(endpoint), "the library closed it");
     }
 
     @Override
@@ -65,7 +65,7 @@ public final class PortRpcClient implements RpcClient {
         try {
             PortFrame answer =
                     port.callMember(
-                                    endpoint.toString(),
+                                    SnapshotUri.raftName(endpoint),
                                     message.getClass().getName(),
                                     message.toByteArray(),
                                     timeoutMillis)
@@ -87,7 +87,7 @@ public final class PortRpcClient implements RpcClient {
             long timeoutMillis) {
         Message message = (Message) request;
         port.callMember(
-                        endpoint.toString(),
+                        SnapshotUri.raftName(endpoint),
                         message.getClass().getName(),
                         message.toByteArray(),
                         timeoutMillis)
@@ -110,7 +110,7 @@ public final class PortRpcClient implements RpcClient {
             long storedIndex = count == 0 ? 0 : append.getPrevLogIndex() + count;
             port.policy()
                     .replicated(
-                            endpoint.toString(),
+                            SnapshotUri.raftName(endpoint),
                             append.getTerm(),
                             storedIndex,
                             append.getCommittedIndex());

@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.google.protobuf.Message;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Hands the library's requests that come in on the member's port to the library.
@@ -36,7 +37,7 @@ public final class PortRpcServer {
     public void register() {
         add(new AppendEntriesRequestProcessor(null));
         add(new GetFileRequestProcessor(null));
-        add(new InstallSnapshotRequestProcessor(null));
+        add(new InstallSnapshotRequestProcessor(null), SnapshotUri::escape);
         add(new RequestVoteRequestProcessor(null));
         add(new TimeoutNowRequestProcessor(null));
         add(new ReadIndexRequestProcessor(null));
@@ -44,6 +45,10 @@ public final class PortRpcServer {
     }
 
     private <T extends Message> void add(RpcProcessor<T> processor) {
+        add(processor, UnaryOperator.identity());
+    }
+
+    private <T extends Message> void add(RpcProcessor<T> processor, UnaryOperator<T> rewrite) {
         port.handle(
                 processor.interest(),
                 call -> {
@@ -52,7 +57,7 @@ public final class PortRpcServer {
                     if (request instanceof AppendEntriesRequest append) {
                         onLeader.accept(append.getTerm());
                     }
-                    processor.handleRequest(new Context(call), request);
+                    processor.handleRequest(new Context(call), rewrite.apply(request));
                 });
     }
 
