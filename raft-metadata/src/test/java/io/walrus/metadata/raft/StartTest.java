@@ -196,7 +196,7 @@ final class StartTest {
         int port = node.actualPort();
         members.stop(1);
         // A thread that has ended its work is listed for a moment longer.
-        Members.eventually(() -> ownThreads().equals(before));
+        Members.eventually(() -> before.containsAll(ownThreads()));
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1"))) {
             assertThat(socket.isBound()).isTrue();
         }
@@ -256,17 +256,10 @@ final class StartTest {
                 .hasMessageContaining(says);
     }
 
-    /**
-     * Threads of this member and of the library, without the library's pools that are the
-     * process's, not a member's.
-     */
     private static Set<String> ownThreads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getName)
                 .filter(name -> name.startsWith("metadata-") || name.toLowerCase().contains("raft"))
-                .filter(name -> !name.startsWith("JRaft-Group-Default-Executor"))
-                .filter(name -> !name.startsWith("JRaft-Internal-Closure-Executor"))
-                .filter(name -> !name.startsWith("JRaft-Rpc-Closure-Executor"))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 }

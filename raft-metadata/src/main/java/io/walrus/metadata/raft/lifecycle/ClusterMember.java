@@ -49,6 +49,7 @@ import java.util.function.Supplier;
 public final class ClusterMember {
     private static final System.Logger LOG = System.getLogger(ClusterMember.class.getName());
     private static final long SNAPSHOT_RETRY_MILLIS = 10_000;
+    private static final long CATCH_UP_ATTEMPT_MILLIS = 2_000;
     private static final long CATCH_UP_RETRY_MILLIS = 50;
 
     final StoreIdentity identity;
@@ -257,7 +258,10 @@ public final class ClusterMember {
         if (result.isDone()) {
             return;
         }
-        raftNode.awaitNewest(
+        var attempt = new CompletableFuture<Boolean>();
+        raftNode.awaitNewest(attempt::complete);
+        executor.later(CATCH_UP_ATTEMPT_MILLIS, () -> attempt.complete(false));
+        attempt.thenAccept(
                 isReached -> {
                     if (isReached) {
                         result.complete(true);

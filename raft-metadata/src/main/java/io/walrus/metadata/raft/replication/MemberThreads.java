@@ -45,6 +45,7 @@ public final class MemberThreads {
         ended &= work.awaitTermination(10, TimeUnit.SECONDS);
         callbacks.shutdown();
         ended &= callbacks.awaitTermination(10, TimeUnit.SECONDS);
+        SharedPools.releaseIdleThreads();
         if (!ended) {
             LOG.log(System.Logger.Level.WARNING, "a thread of the member did not end in 10 s");
         }

@@ -60,6 +60,9 @@ public final class RaftNode {
     /** Not the -1 of a state machine that does not lead. */
     private static final long NONE_BEGUN = -2;
 
+    /** With a timeout, JRaft would start a thread that wakes every millisecond and never ends. */
+    private static final long NO_TIMEOUT = -1;
+
     private final StoreIdentity identity;
     private final PeerId self;
     private final MetadataStateMachine stateMachine;
@@ -105,7 +108,8 @@ public final class RaftNode {
         snapshots.check();
         NodeManager.getInstance().addAddress(self.getEndpoint());
         String group = "walrus-" + identity.clusterId();
-        node = SuspendSignal.keptWhile(() -> RaftServiceFactory.createRaftNode(group, self));
+        SuspendSignal.loadJRaftWithoutHandler();
+        node = RaftServiceFactory.createRaftNode(group, self);
         if (!node.init(options)) {
             throw new MetadataStartException(
                     "the replicated log of " + identity.raftAddress() + " could not be started");
@@ -220,7 +224,7 @@ public final class RaftNode {
      */
     public void confirmLeadership(Consumer<Boolean> answer) {
         readIndex(
-                new ReadIndexClosure(-1) {
+                new ReadIndexClosure(NO_TIMEOUT) {
                     @Override
                     public void run(Status status, long index, byte[] context) {
                         answer.accept(status.isOk() && node.isLeader());
@@ -240,11 +244,11 @@ public final class RaftNode {
 
     /**
      * Asks the leader, wherever it is, how far the log was committed, and waits until this member
-     * has applied that; the answer comes on a thread of the library.
+     * has applied that. The answer comes on a thread of the library, and there is no time limit.
      */
     public void awaitNewest(Consumer<Boolean> answer) {
         readIndex(
-                new ReadIndexClosure() {
+                new ReadIndexClosure(NO_TIMEOUT) {
                     @Override
                     public void run(Status status, long index, byte[] context) {
                         answer.accept(status.isOk());

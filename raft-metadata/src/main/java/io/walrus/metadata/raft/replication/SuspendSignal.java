@@ -1,49 +1,63 @@
 package io.walrus.metadata.raft.replication;
 
-import java.lang.reflect.Method;
-import java.util.function.Supplier;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.util.SignalHelper;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Field;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps SIGUSR2 for the JVM, which stops threads with it when a flight recording samples them.
- * JRaft takes it when its node is loaded, and at each sample would then write files about itself
- * into the working directory, while the recording stays without samples.
+ * Keeps JRaft from installing a handler for SIGUSR2. The JVM suspends threads with that signal when
+ * a flight recording samples them, and JRaft's handler would write three files into the working
+ * directory for each sample.
  *
- * <p>By reflection, because the compiler warns of the class for signals and cannot be told not to.
+ * <p>JRaft installs the handler when {@link NodeImpl} is initialized, and has no option to prevent
+ * it. Restoring the previous handler afterwards leaves a gap in which signals reach JRaft. So JRaft
+ * is made to believe for that moment that the JVM does not support signals. The field that it
+ * checks is final, and only {@code sun.misc.Unsafe} can write it. JRaft's queues need that class
+ * anyway. It is used by reflection because the compiler's warning cannot be suppressed.
  */
 final class SuspendSignal {
-
     private static final System.Logger LOG = System.getLogger(SuspendSignal.class.getName());
-    private static final String NAME = "USR2";
+
+    private static boolean isLoaded;
 
     private SuspendSignal() {}
 
-    /** Whatever {@code load} does with the signal, it is the JVM's again afterwards. */
-    static synchronized <T> T keptWhile(Supplier<T> load) {
-        Object jvms = exchange(null);
+    /** Initializes {@link NodeImpl}. Call this before any other use of that class. */
+    static synchronized void loadJRaftWithoutHandler() {
+        if (isLoaded) {
+            return;
+        }
+        isLoaded = true;
         try {
-            return load.get();
-        } finally {
-            if (jvms != null) {
-                exchange(jvms);
+            Field field = SignalHelper.class.getDeclaredField("SIGNAL_ACCESSOR");
+            field.setAccessible(true);
+            Object accessor = field.get(null);
+            overwrite(field, null);
+            try {
+                MethodHandles.lookup().ensureInitialized(NodeImpl.class);
+            } finally {
+                overwrite(field, accessor);
             }
+        } catch (ReflectiveOperationException e) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Cannot keep JRaft from handling SIGUSR2. A flight recording will have no"
+                            + " samples, and will make JRaft write files into the working directory",
+                    e);
         }
     }
 
-    /**
-     * Puts a handler in place, one that ignores the signal for null.
-     *
-     * @return the one before; null if this JVM does not let us
-     */
-    private static Object exchange(Object next) {
-        try {
-            Class<?> signal = Class.forName("sun.misc.Signal");
-            Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            Method handle = signal.getMethod("handle", signal, handler);
-            Object put = next == null ? handler.getField("SIG_IGN").get(null) : next;
-            return handle.invoke(null, signal.getConstructor(String.class).newInstance(NAME), put);
-        } catch (ReflectiveOperationException refused) {
-            LOG.log(System.Logger.Level.DEBUG, "flight recordings will have no samples", refused);
-            return null;
-        }
+    private static void overwrite(Field constant, @Nullable Object value)
+            throws ReflectiveOperationException {
+        Class<?> type = Class.forName("sun.misc.Unsafe");
+        Field instance = type.getDeclaredField("theUnsafe");
+        instance.setAccessible(true);
+        Object unsafe = instance.get(null);
+        Object base = type.getMethod("staticFieldBase", Field.class).invoke(unsafe, constant);
+        Object offset = type.getMethod("staticFieldOffset", Field.class).invoke(unsafe, constant);
+        type.getMethod("putObjectVolatile", Object.class, long.class, Object.class)
+                .invoke(unsafe, base, offset, value);
     }
 }
