@@ -84,6 +84,10 @@ class OwnTransportTest {
                 assertThat(new RaftOptions().isReplicatorPipeline()).isTrue();
                 assertThat(Members.await(members.follower().propose(new Barrier())).isApplied())
                         .isTrue();
+            } catch (RuntimeException | AssertionError e) {
+                e.printStackTrace();
+                // Members that failed to start would keep the JVM alive.
+                System.exit(1);
             }
         }
     }
