@@ -104,7 +104,7 @@ final class Commands {
         if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);
         }
-        throw new IllegalStateException("a command without rules: " + command.getClass());
+        throw new IllegalStateException("unsupported command: " + command.getClass());
     }
 
     static Transition changed(ClusterMetadata next) {

@@ -14,7 +14,7 @@ public record CursorPosition(int segment, long offset) implements Comparable<Cur
     public CursorPosition {
         if (segment < 1 || offset < 0) {
             throw new IllegalArgumentException(
-                    "a cursor stands at segment >= 1 and offset >= 0, found "
+                    "a cursor must have segment >= 1 and offset >= 0, got "
                             + segment
                             + ", "
                             + offset);

@@ -35,7 +35,7 @@ public sealed interface MetadataCommand {
             Objects.requireNonNull(clusterId, "clusterId");
             if (ackQuorum < 1 || ackQuorum > replicationFactor) {
                 throw new IllegalArgumentException(
-                        "1 <= ackQuorum <= replicationFactor, found "
+                        "ackQuorum must be between 1 and replicationFactor, got "
                                 + ackQuorum
                                 + " and "
                                 + replicationFactor);
@@ -374,7 +374,7 @@ public sealed interface MetadataCommand {
             Objects.requireNonNull(topic, "topic");
             requireReplicas(replicas);
             if (topic.isEmpty() && replicas == 0) {
-                throw new IllegalArgumentException("a cluster has at least 1 replica, found 0");
+                throw new IllegalArgumentException("a cluster must have at least 1 replica, got 0");
             }
         }
 
@@ -580,7 +580,8 @@ public sealed interface MetadataCommand {
 
     private static void requireCount(long count) {
         if (count < 0) {
-            throw new IllegalArgumentException("a segment's count is >= 0, found " + count);
+            throw new IllegalArgumentException(
+                    "a segment's count must not be negative, got " + count);
         }
     }
 }

@@ -30,7 +30,7 @@ public record NodeMetadata(
         Objects.requireNonNull(storeId, "storeId");
         Objects.requireNonNull(raftName, "raftName");
         if (id < 1) {
-            throw new IllegalArgumentException("node ids start at 1, found " + id);
+            throw new IllegalArgumentException("a node id must be at least 1, got " + id);
         }
         // Kept empty where it says nothing new: so it is written as before there were names.
         raftName = raftName.equals(raftAddress) ? "" : raftName;

@@ -12,7 +12,8 @@ public record SegmentId(String topic, int number) {
     public SegmentId {
         Objects.requireNonNull(topic, "topic");
         if (number < 1) {
-            throw new IllegalArgumentException("segment numbers start at 1, found " + number);
+            throw new IllegalArgumentException(
+                    "a segment number must be at least 1, got " + number);
         }
     }
 }

@@ -51,7 +51,10 @@ public record SegmentMetadata(
         }
         if (count.isPresent() != (state == SegmentState.SEALED)) {
             throw new IllegalArgumentException(
-                    "exactly the sealed segments have a count, found " + state + " with " + count);
+                    "a segment must have a count if and only if it is sealed, got "
+                            + state
+                            + " with "
+                            + count);
         }
     }
 

@@ -46,7 +46,7 @@ public record TopicMetadata(
         removedCounts = List.copyOf(removedCounts);
         namedCursors = Collections.unmodifiableSortedMap(new TreeMap<>(namedCursors));
         if (segments.isEmpty()) {
-            throw new IllegalArgumentException("a topic has at least one segment: " + name);
+            throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
     }
 

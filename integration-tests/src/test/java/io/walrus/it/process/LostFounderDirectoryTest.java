@@ -103,7 +103,7 @@ class LostFounderDirectoryTest {
         assertThat(wiped.awaitExit()).isEqualTo(4);
         String said = String.join("\n", wiped.said());
         assertThat(said)
-                .contains("founds no second cluster")
+                .contains("refuses to create a second cluster")
                 .containsPattern("belongs to cluster .*, as node [23] there");
         assertThat(said).containsAnyOf("--join " + raftAddress(2), "--join " + raftAddress(3));
 

@@ -216,7 +216,7 @@ public final class MetadataCodec {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(encodeState(state));
             return ByteBuffer.wrap(digest).getLong();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("this JVM does not support SHA-256", e);
         }
     }
 }

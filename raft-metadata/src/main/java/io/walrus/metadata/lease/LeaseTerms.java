@@ -17,7 +17,7 @@ public record LeaseTerms(long leaseMillis, long marginMillis) {
     public LeaseTerms {
         if (marginMillis < 1 || leaseMillis <= marginMillis) {
             throw new IllegalArgumentException(
-                    "0 < marginMillis < leaseMillis, found "
+                    "marginMillis must be positive and less than leaseMillis, got "
                             + marginMillis
                             + " and "
                             + leaseMillis);

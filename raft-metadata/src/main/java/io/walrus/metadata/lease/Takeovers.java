@@ -164,7 +164,7 @@ public final class Takeovers {
         return new Outcome.Refused(
                 code,
                 "that node " + victim + " holds no lease",
-                "it may hold one; it has to stop or to be silent for a whole lease first");
+                "it may still hold one; stop it, or wait until its lease has expired");
     }
 
     private void takeOverFrom(ClusterMetadata view, int nodeId, long nowNanos) {
@@ -184,7 +184,8 @@ public final class Takeovers {
         if (!leases.isFenced(nodeId)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "node {0} does not renew its lease: its open segments move to other nodes",
+                    "Node {0} has not renewed its lease. Moving its open segments to"
+                            + " other nodes",
                     nodeId);
         }
         seals.forEach(this::seal);

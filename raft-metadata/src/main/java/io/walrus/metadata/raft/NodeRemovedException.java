@@ -14,7 +14,7 @@ public final class NodeRemovedException extends RuntimeException {
         super(
                 "node "
                         + nodeId
-                        + " is not in its cluster any more: it was removed ("
+                        + " is no longer in its cluster: it was removed ("
                         + detail
                         + ", as the member at "
                         + saidBy

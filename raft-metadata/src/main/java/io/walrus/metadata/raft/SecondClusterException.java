@@ -22,7 +22,7 @@ public final class SecondClusterException extends RuntimeException {
     public SecondClusterException(
             int nodeId, String address, String callerCluster, int callerId, String callerAddress) {
         super(
-                "node %d founds no second cluster: its address %s belongs to cluster %s, as node %d there, at %s, says; the member here must have lost its directory"
+                "node %d refuses to create a second cluster: its address %s belongs to cluster %s, according to node %d at %s. This node has probably lost its data directory"
                         .formatted(nodeId, address, callerCluster, callerId, callerAddress));
         this.memberAddress = callerAddress;
     }

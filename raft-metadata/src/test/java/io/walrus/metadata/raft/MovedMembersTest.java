@@ -126,7 +126,7 @@ final class MovedMembersTest {
 
         Throwable why = members.endOf(at(3, freeAddress()).dataDir(copy));
 
-        assertThat(why).hasMessageContaining("copy of its own");
+        assertThat(why).hasMessageMatching("(?s).*directory is (a|an old) copy.*");
         members.stop(3);
         members.start(members.options(3).raftPort(Integer.parseInt(port(3))));
     }
@@ -154,7 +154,7 @@ final class MovedMembersTest {
         try {
             String said = new String(copy.getInputStream().readAllBytes());
             assertThat(copy.waitFor(1, TimeUnit.MINUTES)).isTrue();
-            assertThat(said).contains("copy of its own", " at " + address);
+            assertThat(said).contains("is a copy of that node", " at " + address);
         } finally {
             copy.destroyForcibly();
         }

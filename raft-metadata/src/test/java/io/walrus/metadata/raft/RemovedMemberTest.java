@@ -130,7 +130,7 @@ final class RemovedMemberTest {
         Members.eventually(() -> node.failure().toCompletableFuture().isDone());
         assertThatThrownBy(() -> node.ready().toCompletableFuture().get(30, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(NodeRemovedException.class)
-                .hasMessageContaining("is not in its cluster any more");
+                .hasMessageContaining("is no longer in its cluster");
         Members.await(node.close());
     }
 

@@ -68,17 +68,17 @@ final class RepeatedHelloTest {
                         "127.0.0.1:1",
                         third.boot() + 1,
                         FeatureLevel.NEWEST);
-        assertThat(answerOf(members.address(2))).contains("only members may ask");
+        assertThat(answerOf(members.address(2))).contains("only members may send");
 
         members.stop(1);
 
-        Members.eventually(() -> !answerOf(members.address(2)).contains("only members may ask"));
+        Members.eventually(() -> !answerOf(members.address(2)).contains("only members may send"));
     }
 
     @Test
     void whoWasAskedForAClusterInVainHearsWhichOneWasFound() {
         self = new Hello.Self("a cluster", 9, "a store", "");
-        port.handle(PortNames.CLUSTER, call -> call.fail("the cluster is not founded yet"));
+        port.handle(PortNames.CLUSTER, call -> call.fail("the cluster has not been created yet"));
         int unfounded = Members.await(port.listen("127.0.0.1", 0).toCompletionStage());
         members.start(1);
         List<String> asked = List.of("127.0.0.1:" + unfounded, members.address(1));

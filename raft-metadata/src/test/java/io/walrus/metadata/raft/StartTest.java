@@ -51,7 +51,7 @@ final class StartTest {
 
     @Test
     void emptyDirectoryFoundsAClusterOnlyWhenAsked() {
-        refused(options().bootstrap(false), "founding a new cluster was not asked for");
+        refused(options().bootstrap(false), "creating a new cluster is not enabled");
         members.start(options());
     }
 
@@ -148,7 +148,7 @@ final class StartTest {
                 Files.delete(log);
             }
         }
-        refused(options(), "is gone");
+        refused(options(), "is missing");
     }
 
     @Test

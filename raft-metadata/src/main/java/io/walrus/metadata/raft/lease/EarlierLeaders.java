@@ -146,7 +146,7 @@ public final class EarlierLeaders {
         }
         OptionalLong last = contacts.lastBefore(asking);
         if (last.isEmpty()) {
-            call.fail("there is a later leader than that of term " + asking);
+            call.fail("a newer leader has replaced the leader of term " + asking);
             return;
         }
         var reply = new PortMessages.EarlierLeaderReply(clock.getAsLong() - last.getAsLong());

@@ -109,7 +109,8 @@ public final class Heartbeats {
                     new IllegalStateException(
                             "this node's state at version "
                                     + divergence.get().version()
-                                    + " is not the leader's: it stops. Empty its metadata directory and join again"));
+                                    + " differs from the leader's, so this node is stopping. Empty its"
+                                    + " metadata directory and join again"));
             return;
         }
         lease.answered(sentNanos, reply);

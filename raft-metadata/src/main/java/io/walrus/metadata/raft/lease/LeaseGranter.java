@@ -136,7 +136,7 @@ public final class LeaseGranter {
             takeovers.endTerm();
             List<Waiting> dropped = waiting;
             waiting = new ArrayList<>();
-            dropped.forEach(w -> w.reply().accept(refused("this node leads no more")));
+            dropped.forEach(w -> w.reply().accept(refused("this node is no longer the leader")));
             return;
         }
         // An answer that never came must not silence the next ones.
@@ -209,7 +209,7 @@ public final class LeaseGranter {
         }
         String where = members.of(node.storeId()).map(KnownMembers.Known::address).orElse("");
         if (claim == KnownMembers.Claim.COPY) {
-            return Optional.of(copy(node, "was started since, at " + where));
+            return Optional.of(copy(node, "has since been started at " + where));
         }
         long now = clock.getAsLong();
         long sinceNanos = claimedNanos.computeIfAbsent(node.storeId() + node.boot(), first -> now);
@@ -222,14 +222,13 @@ public final class LeaseGranter {
                         ? copy(node, "is alive at " + where)
                         : new PortMessages.JoinReply(
                                 PortMessages.JoinReply.WAIT,
-                                "node %d is, or was a moment ago, alive at %s"
-                                        .formatted(node.id(), where)));
+                                "node %d was recently alive at %s".formatted(node.id(), where)));
     }
 
     private static PortMessages.JoinReply copy(NodeMetadata node, String why) {
         return new PortMessages.JoinReply(
                 PortMessages.JoinReply.COPY,
-                "node %d %s: the directory here is a copy of its own, and this one stops. To move the node, stop it there first; to add a node, use an empty directory and another id"
+                "node %d %s. This data directory is a copy of that node's, so this node is stopping. To move a node, stop the original first. To add a node, use an empty directory and another id"
                         .formatted(node.id(), why));
     }
 
@@ -286,11 +285,11 @@ public final class LeaseGranter {
         boolean stillLeads = leads() && servedTerm == term;
         for (Waiting one : batch) {
             if (!isConfirmed || !stillLeads) {
-                one.reply().accept(refused("no majority confirms this leader"));
+                one.reply().accept(refused("a majority has not confirmed this leader"));
             } else if (leases.grant(one.heartbeat().nodeId(), one.receivedNanos())) {
                 one.reply().accept(granted());
             } else {
-                one.reply().accept(refused("its segments are being given away"));
+                one.reply().accept(refused("its segments are being moved to other nodes"));
             }
         }
         confirm();
@@ -340,7 +339,7 @@ public final class LeaseGranter {
                             if (failure != null || !outcome.isApplied()) {
                                 LOG.log(
                                         System.Logger.Level.WARNING,
-                                        "taking over {0}: {1}",
+                                        "Takeover of {0}: {1}",
                                         begin.segment(),
                                         failure == null ? outcome : failure);
                             }

@@ -303,7 +303,7 @@ public final class ClusterMember {
                             if (!isDone) {
                                 LOG.log(
                                         System.Logger.Level.WARNING,
-                                        "no snapshot of the metadata, it is tried again: {0}",
+                                        "Cannot take a snapshot of the metadata, will retry: {0}",
                                         failure == null ? status.getErrorMsg() : failure);
                             }
                             executor.later(
@@ -324,7 +324,7 @@ public final class ClusterMember {
                             problem ->
                                     LOG.log(
                                             System.Logger.Level.DEBUG,
-                                            "the leadership stays here: {0}",
+                                            "Cannot transfer the metadata leadership: {0}",
                                             problem));
         }
     }

@@ -29,7 +29,7 @@ final class MemberFailures {
         }
         LOG.log(
                 System.Logger.Level.ERROR,
-                "the metadata member of node " + nodeId + " stops itself",
+                "the metadata member of node " + nodeId + " is stopping after a failure",
                 cause);
     }
 

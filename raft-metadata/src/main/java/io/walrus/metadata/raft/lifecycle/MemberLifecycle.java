@@ -227,7 +227,7 @@ public final class MemberLifecycle {
         if (known.isPresent() && !known.get().raftAddress().equals(address)) {
             LOG.log(
                     System.Logger.Level.INFO,
-                    "node {0} joined as {1} and is at {2} now",
+                    "Node {0} joined as {1} and has moved to {2}",
                     options.nodeId(),
                     known.get().raftAddress(),
                     address);
@@ -338,7 +338,7 @@ public final class MemberLifecycle {
             }
             if (failure.isCompletedExceptionally()) {
                 throw MemberFailures.withCause(
-                        new MetadataStartException("this member failed while it started"), failure);
+                        new MetadataStartException("this member failed during startup"), failure);
             }
             keepIn(started, booted);
         }
@@ -517,7 +517,7 @@ public final class MemberLifecycle {
             directory.close();
             closed.complete(null);
         } catch (ExecutionException | TimeoutException | RuntimeException e) {
-            LOG.log(System.Logger.Level.ERROR, "stopping the metadata member failed", e);
+            LOG.log(System.Logger.Level.ERROR, "Cannot stop the metadata member", e);
             directory.close();
             closed.completeExceptionally(e);
         } catch (InterruptedException e) {
@@ -544,7 +544,8 @@ public final class MemberLifecycle {
                     return null;
                 });
         ready.completeExceptionally(
-                new IllegalStateException("this member was stopped before it was in"));
+                new IllegalStateException(
+                        "this member was stopped before it had joined the cluster"));
     }
 
     private void stopMember() throws InterruptedException, ExecutionException, TimeoutException {
@@ -571,7 +572,10 @@ public final class MemberLifecycle {
         try {
             port.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.log(System.Logger.Level.WARNING, "closing the metadata port: {0}", e.toString());
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Cannot close the metadata port: {0}",
+                    e.toString());
         }
     }
 
@@ -579,7 +583,10 @@ public final class MemberLifecycle {
         try {
             closed.join();
         } catch (CompletionException e) {
-            LOG.log(System.Logger.Level.WARNING, "after a failed start: {0}", e.toString());
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Cannot clean up after a failed start: {0}",
+                    e.toString());
         }
     }
 }

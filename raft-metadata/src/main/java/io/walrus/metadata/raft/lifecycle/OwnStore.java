@@ -76,7 +76,7 @@ final class OwnStore {
             } catch (MetadataStartException e) {
                 LOG.log(
                         System.Logger.Level.WARNING,
-                        "The boot history is shortened at the next start: {0}",
+                        "Cannot shorten the boot history, will retry at the next start: {0}",
                         e.getMessage());
             }
         }
@@ -93,10 +93,10 @@ final class OwnStore {
             Hello.Self self, Hello witness, Hello.Outdated finding, Collection<String> others) {
         if (!finding.address().equals(self.address())) {
             return new CopiedDirectoryException(
-                    ("node %d has run at %s since this directory was copied: the directory here is"
-                                    + " an old copy of its own, and this node stops. If the"
-                                    + " original is lost, move %s away and start with --join %s"
-                                    + " to join as a new store")
+                    ("node %d has run at %s since this directory was copied. This"
+                                    + " directory is an old copy, so this node is stopping. If the"
+                                    + " original is lost, move %s away and start with --join %s to join"
+                                    + " as a new store")
                             .formatted(
                                     self.nodeId(),
                                     finding.address(),

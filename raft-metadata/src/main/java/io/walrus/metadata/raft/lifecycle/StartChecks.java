@@ -20,11 +20,11 @@ final class StartChecks {
     static void checkOptions(RaftMetadataOptions options) {
         if (options.nodeId() < 1) {
             throw new MetadataStartException(
-                    "expected a node id from 1, found " + options.nodeId());
+                    "the node id must be at least 1, got " + options.nodeId());
         }
         if (options.heartbeatMillis() * 3L > options.leaseMillis() - options.leaseMarginMillis()) {
             throw new MetadataStartException(
-                    "a lease must last at least three heartbeats, found "
+                    "a lease must last at least three heartbeats, got "
                             + options.leaseMillis()
                             + " ms and "
                             + options.heartbeatMillis()
@@ -34,28 +34,31 @@ final class StartChecks {
             try {
                 HostPort.parse(address);
             } catch (IllegalArgumentException e) {
-                throw new MetadataStartException("a member to join: " + e.getMessage(), e);
+                throw new MetadataStartException("invalid address to join: " + e.getMessage(), e);
             }
         }
         InetAddress bound;
         try {
             bound = InetAddress.getByName(HostPort.bare(options.raftHost()));
         } catch (UnknownHostException e) {
-            throw new MetadataStartException("unknown host to bind: " + options.raftHost(), e);
+            throw new MetadataStartException(
+                    "cannot resolve the Raft host " + options.raftHost(), e);
         }
         boolean isOpen = !bound.isLoopbackAddress();
         if (isOpen && options.sharedSecret().isEmpty() && !options.allowInsecure()) {
             throw new MetadataStartException(
                     "the metadata port on "
                             + options.raftHost()
-                            + " would take orders from anybody: set a shared secret (WALRUS_CLUSTER_SECRET), bind a loopback address, or allow"
-                            + " it explicitly");
+                            + " would accept unauthenticated requests: set a shared secret"
+                            + " (WALRUS_CLUSTER_SECRET), bind to a loopback address, or allow"
+                            + " insecure access explicitly");
         }
         if (bound.isAnyLocalAddress() && options.advertiseHost().equals(options.raftHost())) {
             throw new MetadataStartException(
                     "a member bound to "
                             + options.raftHost()
-                            + " must say under which address the others reach it: set the advertised host");
+                            + " needs an address that other nodes can reach: set the advertised"
+                            + " host (--raft-advertise-host)");
         }
     }
 
@@ -70,13 +73,14 @@ final class StartChecks {
             if (!directory.isEmpty()) {
                 throw new MetadataStartException(
                         directory.path()
-                                + " has files but no identity: it is not, or no longer, a member's directory. Use an"
-                                + " empty one");
+                                + " contains files but no identity, so it is not a member's"
+                                + " directory. Use an empty directory");
             }
             if (options.join().isEmpty() && !options.bootstrap()) {
                 throw new MetadataStartException(
                         directory.path()
-                                + " is empty, there is nobody to join, and founding a new cluster was not asked for");
+                                + " is empty, no address to join was given, and creating a new"
+                                + " cluster is not enabled");
             }
             return known;
         }
@@ -97,8 +101,8 @@ final class StartChecks {
                     directory.path()
                             + " was a member of cluster "
                             + identity.clusterId()
-                            + " and its log or vote is gone. Put it back, or empty the directory and join as a new"
-                            + " store");
+                            + ", but its log or vote is missing. Restore it, or empty the"
+                            + " directory and join as a new store");
         }
         return known;
     }

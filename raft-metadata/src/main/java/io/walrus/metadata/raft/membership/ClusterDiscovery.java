@@ -82,8 +82,8 @@ public final class ClusterDiscovery {
         }
         LOG.log(
                 System.Logger.Level.WARNING,
-                "node {0} found no member at {1} yet and goes on ({2}); a member is asked at its"
-                        + " raft port",
+                "Node {0} has not found a member at {1} yet and keeps trying"
+                        + " ({2}). Check that the address names a Raft port",
                 options.nodeId(),
                 String.join(", ", options.join()),
                 lastFailure);

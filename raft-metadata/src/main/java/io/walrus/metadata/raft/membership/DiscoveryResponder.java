@@ -32,7 +32,7 @@ public final class DiscoveryResponder {
     private void cluster(IncomingCall call) {
         ClusterMetadata view = published.view();
         if (view.clusterId().isEmpty() || isFounding.getAsBoolean()) {
-            call.fail("the cluster is not founded yet");
+            call.fail("the cluster has not been created yet");
         } else {
             call.reply(
                     PortNames.CLUSTER,

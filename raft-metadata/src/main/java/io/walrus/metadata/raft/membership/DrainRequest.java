@@ -54,7 +54,8 @@ public final class DrainRequest {
 
     private CompletableFuture<Void> request(boolean toDrain) {
         if (toDrain != isDraining) {
-            agreed.completeExceptionally(new IllegalStateException("another request came first"));
+            agreed.completeExceptionally(
+                    new IllegalStateException("another request superseded this one"));
             agreed = new CompletableFuture<>();
             isDraining = toDrain;
         }

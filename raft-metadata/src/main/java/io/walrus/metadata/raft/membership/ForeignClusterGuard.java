@@ -134,11 +134,12 @@ public final class ForeignClusterGuard {
     private static void tell(Hello foreignMember, Hello.Self self, String address) {
         LOG.log(
                 System.Logger.Level.WARNING,
-                "node {0} of cluster {1}, at {2}, calls {3} as the address of a member. This node"
-                        + " goes on in cluster {4}, which has topics or other members. If it was one"
-                        + " of theirs and lost its directory, there are two clusters now: stop it,"
-                        + " and start it with an empty directory and {2} to join. If it never was,"
-                        + " remove the node that they miss from cluster {1}",
+                "Node {0} of cluster {1}, at {2}, expects one of its members at"
+                        + " {3}. This node stays in cluster {4}, which has topics or other"
+                        + " members. If this node belonged to cluster {1} and lost its"
+                        + " directory, there are two clusters now: stop it, and start it"
+                        + " with an empty directory and --join {2}. Otherwise, remove the"
+                        + " missing node from cluster {1}",
                 foreignMember.nodeId(),
                 foreignMember.clusterId(),
                 foreignMember.address(),

@@ -99,7 +99,11 @@ public final class JoinLoop {
 
     private void tellNowAndThen(String detail) {
         if (attempts % TOLD_EVERY == 0) {
-            LOG.log(System.Logger.Level.WARNING, "node {0} is not in yet: {1}", self.id(), detail);
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Node {0} has not joined the cluster yet: {1}",
+                    self.id(),
+                    detail);
         }
     }
 

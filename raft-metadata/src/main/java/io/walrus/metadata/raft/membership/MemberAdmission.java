@@ -87,11 +87,11 @@ public final class MemberAdmission {
         boolean isStuck = busy && System.nanoTime() - busySinceNanos > BUSY_NANOS_MAX;
         if (busy && !isStuck) {
             nudge();
-            return waiting("another change of the members is under way");
+            return waiting("another membership change is in progress");
         }
         ClusterMetadata view = published.view();
         if (view.clusterId().isEmpty()) {
-            return step("the cluster is being founded", () -> propose.apply(founding));
+            return step("the cluster is being created", () -> propose.apply(founding));
         }
         Optional<PortMessages.JoinReply> isNotUnderstood = withoutWhatTheClusterUses(node);
         if (isNotUnderstood.isPresent()) {
@@ -143,10 +143,10 @@ public final class MemberAdmission {
         port.isUsable(node.raftAddress());
         return Optional.of(
                 said.isEmpty()
-                        ? waiting("it has not said yet what it understands")
+                        ? waiting("it has not reported its feature level yet")
                         : new PortMessages.JoinReply(
                                 PortMessages.JoinReply.REFUSED,
-                                "the cluster uses feature level %d, its release understands %d: start it with the release of the others"
+                                "the cluster uses feature level %d, but this node's release supports only %d: start it with the same release as the other nodes"
                                         .formatted(features.level(), level)));
     }
 
@@ -158,7 +158,7 @@ public final class MemberAdmission {
             }
             if (other.raftName().equals(node.raftName())) {
                 return Optional.of(
-                        "%s is what the members call node %d; start with an empty directory"
+                        "%s is already the Raft name of node %d; start with an empty directory"
                                 .formatted(node.raftName(), other.id()));
             }
             String where = members.addressOf(other.raftName());
@@ -177,18 +177,16 @@ public final class MemberAdmission {
      */
     private PortMessages.JoinReply replace(NodeMetadata old, NodeMetadata node) {
         if (leader.mayHold(old.id())) {
-            return waiting(
-                    "node "
-                            + old.id()
-                            + " is, or was a moment ago, alive with store "
-                            + old.storeId());
+            return waiting("node " + old.id() + " was recently alive with store " + old.storeId());
         }
         if (raftNode.voters().contains(old.raftName())) {
-            return change("the lost store is removed", () -> raftNode.removeVoter(old.raftName()));
+            return change(
+                    "the lost store is being removed", () -> raftNode.removeVoter(old.raftName()));
         }
         if (raftNode.learners().contains(old.raftName())) {
             return change(
-                    "the lost store is removed", () -> raftNode.removeLearner(old.raftName()));
+                    "the lost store is being removed",
+                    () -> raftNode.removeLearner(old.raftName()));
         }
         return step(
                 "the new store is being registered",
@@ -200,17 +198,17 @@ public final class MemberAdmission {
         if (raftNode.voters().contains(name)) {
             return raftNode.isAgreedOn(name)
                     ? new PortMessages.JoinReply(PortMessages.JoinReply.IN, "a voter")
-                    : waiting("its vote is being agreed on");
+                    : waiting("its promotion to voter is being committed");
         }
         if (!raftNode.learners().contains(name)) {
-            return change("it becomes a learner", () -> raftNode.addLearner(name));
+            return change("it is being added as a learner", () -> raftNode.addLearner(name));
         }
         long behind = raftNode.lastLogIndex() - leader.lastIndexOf(node.id());
         if (leader.lastIndexOf(node.id()) < 0 || behind > CAUGHT_UP_ENTRIES) {
             return waiting("it is " + behind + " entries behind");
         }
         return change(
-                "it becomes a voter",
+                "it is being promoted to voter",
                 () ->
                         raftNode.removeLearner(name)
                                 .thenComposeAsync(

@@ -136,7 +136,7 @@ public final class MemberRemoval {
         }
         boolean isOurselves = node.get().raftName().equals(raftNode.name());
         if (isOurselves || leader.mayHold(nodeId)) {
-            return refused(RefusalCode.NODE_ALIVE, "a node that is silent", "it answers");
+            return refused(RefusalCode.NODE_ALIVE, "a node that is down", "it answers");
         }
         MetadataCommand expel = new ExpelNode(nodeId, node.get().storeId());
         Optional<Outcome> refusal = whyNeeded.apply(node.get()).or(() -> view.refusalOf(expel));
@@ -186,7 +186,7 @@ public final class MemberRemoval {
                                         : CompletableFuture.completedFuture(
                                                 new Outcome.Refused(
                                                         RefusalCode.NO_LEADER,
-                                                        "a change of the members",
+                                                        "a membership change",
                                                         status.getErrorMsg())),
                         executor);
     }
@@ -206,7 +206,7 @@ public final class MemberRemoval {
     public Optional<String> transfer(int nodeId) {
         Optional<NodeMetadata> node = published.view().node(nodeId);
         if (node.isEmpty() || !raftNode.voters().contains(node.get().raftName())) {
-            return Optional.of("node " + nodeId + " is no voter");
+            return Optional.of("node " + nodeId + " is not a voter");
         }
         if (node.get().raftName().equals(raftNode.name())) {
             return Optional.empty();

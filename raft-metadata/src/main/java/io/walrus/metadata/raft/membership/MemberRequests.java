@@ -35,7 +35,7 @@ public final class MemberRequests {
             List.of(PortNames.LEAVE, PortNames.RETIRE, PortNames.EXPEL, PortNames.EXPEL_UNNEEDED);
 
     private static final long TRANSFER_MILLIS = 2_000;
-    private static final String STOPPED = "this member stopped before an answer came";
+    private static final String STOPPED = "this member stopped before it received a response";
 
     private final StoreIdentity identity;
     private final long timeoutMillis;

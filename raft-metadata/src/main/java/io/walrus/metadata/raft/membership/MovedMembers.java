@@ -93,7 +93,7 @@ public final class MovedMembers {
         if (!isLed.getAsBoolean() && still == KnownMembers.Claim.MOVED) {
             LOG.log(
                     System.Logger.Level.INFO,
-                    "node {0} is at {1} now, nobody answers as that node at {2} any more",
+                    "Node {0} has moved to {1} and no longer responds at {2}",
                     claim.nodeId(),
                     claim.address(),
                     before);

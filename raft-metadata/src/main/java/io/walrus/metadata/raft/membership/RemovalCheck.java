@@ -60,7 +60,7 @@ public final class RemovalCheck {
     private final long removalNanosMax;
     private int asked;
     private boolean isConfirmed;
-    private String lastAnswer = "nobody was asked yet";
+    private String lastAnswer = "no member has been contacted yet";
 
     public RemovalCheck(
             StoreIdentity identity,
@@ -204,7 +204,7 @@ public final class RemovalCheck {
                     if (isSure) {
                         executor.execute(() -> answer(call, request));
                     } else {
-                        call.fail("no majority confirms a leader");
+                        call.fail("a majority has not confirmed a leader");
                     }
                 });
     }
@@ -220,7 +220,7 @@ public final class RemovalCheck {
                                         other ->
                                                 "node "
                                                         + other.id()
-                                                        + " is another directory now, at "
+                                                        + " now runs with another data directory at "
                                                         + other.raftAddress())
                                 .orElse("the members are " + view.nodes().keySet());
         call.reply(

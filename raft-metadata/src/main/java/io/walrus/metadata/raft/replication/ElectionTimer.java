@@ -52,7 +52,9 @@ final class ElectionTimer {
 
     private static IllegalStateException unknownRelease(ReflectiveOperationException cause) {
         return new IllegalStateException(
-                "this release of the Raft library has no such field", cause);
+                "this JRaft version lacks a field that Walrus needs; use the"
+                        + " version that Walrus depends on",
+                cause);
     }
 
     /** Makes up for what the library left out. Call it once a heartbeat period. */

@@ -60,7 +60,7 @@ public final class FeatureGate {
         OptionalInt level = members.levelOf(node.storeId());
         if (level.isEmpty()) {
             return Optional.of(
-                    "node %d at %s, which was not heard yet: start it, or remove it if it is gone for good"
+                    "node %d at %s, which has not responded yet: start it, or remove it if it is permanently lost"
                             .formatted(node.id(), node.raftAddress()));
         }
         return level.getAsInt() >= needed

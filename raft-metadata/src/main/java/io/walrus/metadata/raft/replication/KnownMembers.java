@@ -92,7 +92,7 @@ public final class KnownMembers {
             } catch (IOException | MetadataFormatException e) {
                 LOG.log(
                         System.Logger.Level.WARNING,
-                        "{0} is left out, the members are asked again: {1}",
+                        "Ignoring {0}, which will be rebuilt from the other members: {1}",
                         newFile,
                         e.getMessage());
             }
@@ -197,7 +197,9 @@ public final class KnownMembers {
         try {
             work.execute(this::saveNow);
         } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "not written: this member is stopped");
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Not saving the known members, because this member is stopped");
         }
     }
 
@@ -210,7 +212,7 @@ public final class KnownMembers {
         try {
             DurableFile.replace(file, codec.encode("members", all));
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot write {0}: {1}", file, e.toString());
+            LOG.log(System.Logger.Level.WARNING, "Cannot write {0}: {1}", file, e.toString());
         }
     }
 }

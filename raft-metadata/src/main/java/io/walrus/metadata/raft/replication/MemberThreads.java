@@ -47,7 +47,9 @@ public final class MemberThreads {
         ended &= callbacks.awaitTermination(10, TimeUnit.SECONDS);
         SharedPools.releaseIdleThreads();
         if (!ended) {
-            LOG.log(System.Logger.Level.WARNING, "a thread of the member did not end in 10 s");
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "A thread of the metadata member did not stop within 10 s");
         }
     }
 

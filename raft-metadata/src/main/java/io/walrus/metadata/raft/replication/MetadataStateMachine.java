@@ -98,7 +98,9 @@ public final class MetadataStateMachine extends StateMachineAdapter {
         } catch (RuntimeException | Error e) {
             LOG.log(
                     System.Logger.Level.ERROR,
-                    "entry " + entries.getIndex() + " cannot be applied; this member stops",
+                    "entry "
+                            + entries.getIndex()
+                            + " cannot be applied, so this member is stopping",
                     e);
             entries.setErrorAndRollback(1, new Status(RaftError.ESTATEMACHINE, String.valueOf(e)));
             onFailure.accept(e);
@@ -144,7 +146,9 @@ public final class MetadataStateMachine extends StateMachineAdapter {
         try {
             snapshotWriter.execute(() -> hashes.see(state));
         } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "not hashed: this member is stopped");
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Not hashing the state, because this member is stopped");
         }
     }
 
@@ -158,7 +162,10 @@ public final class MetadataStateMachine extends StateMachineAdapter {
                     try {
                         stateFile.write(Path.of(writer.getPath(), StateFile.NAME), captured);
                         if (!writer.addFile(StateFile.NAME)) {
-                            status = new Status(RaftError.EIO, "the snapshot took no file");
+                            status =
+                                    new Status(
+                                            RaftError.EIO,
+                                            "cannot add the state file to the snapshot");
                         }
                         snapshotIndex = index;
                     } catch (IOException | RuntimeException e) {
@@ -188,7 +195,10 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             snapshotIndex = index;
             return true;
         } catch (IOException | RuntimeException e) {
-            LOG.log(System.Logger.Level.ERROR, "a snapshot cannot be loaded; this member stops", e);
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    "a snapshot cannot be loaded, so this member is stopping",
+                    e);
             onFailure.accept(e);
             return false;
         }

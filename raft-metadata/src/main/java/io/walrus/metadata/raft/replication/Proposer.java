@@ -125,7 +125,7 @@ public final class Proposer {
         if (closed) {
             giveUp(flight, RefusalCode.CLOSED, "this member is stopped");
         } else if (queue.size() >= QUEUE_MAX) {
-            giveUp(flight, RefusalCode.TOO_MUCH, queue.size() + " proposals wait");
+            giveUp(flight, RefusalCode.TOO_MUCH, queue.size() + " proposals are waiting");
         } else {
             queue.add(flight);
             executor.later(timeoutMillis, () -> timedOut(flight));
@@ -244,7 +244,7 @@ public final class Proposer {
                 outcome instanceof Outcome.Refused refused
                         && DECIDED_BY_A_LEADER.contains(refused.code());
         if (decidedOutsideTheState && flight.mayHaveHappened) {
-            retry(flight, "an earlier try may have been accepted");
+            retry(flight, "an earlier attempt may have been accepted");
             return;
         }
         if (inFlight.remove(flight.proposal.id().sequence()) == null) {
@@ -283,7 +283,7 @@ public final class Proposer {
                     seen.orElseGet(() -> new Outcome.Unknown(flight.proposal.id(), why)));
         } else {
             flight.outcome.complete(
-                    new Outcome.Refused(code, "an answer of the metadata leader", why));
+                    new Outcome.Refused(code, "a response from the metadata leader", why));
         }
     }
 }

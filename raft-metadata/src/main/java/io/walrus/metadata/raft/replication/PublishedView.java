@@ -115,7 +115,7 @@ public final class PublishedView {
             try {
                 listener.accept(told);
             } catch (RuntimeException e) {
-                LOG.log(System.Logger.Level.ERROR, "a listener of metadata changes failed", e);
+                LOG.log(System.Logger.Level.ERROR, "A metadata listener failed", e);
             }
         }
     }
@@ -135,7 +135,9 @@ public final class PublishedView {
         try {
             callbacks.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "not told: this member is stopped");
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Not notifying listeners, because this member is stopped");
         }
     }
 }

@@ -157,7 +157,9 @@ public final class RaftNode {
         try {
             joiner.join(STOP_MILLIS_MAX);
             if (joiner.isAlive()) {
-                LOG.log(System.Logger.Level.WARNING, "the library did not end in time; left alone");
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "JRaft did not stop in time; some of its threads may remain");
                 joiner.interrupt();
             }
         } catch (InterruptedException e) {
@@ -197,7 +199,10 @@ public final class RaftNode {
         try {
             lastLogIndex = node.getLastLogIndex();
         } catch (IllegalStateException e) {
-            LOG.log(System.Logger.Level.DEBUG, "asked while stopping: {0}", e.getMessage());
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Cannot read the last log index while stopping: {0}",
+                    e.getMessage());
         }
         return lastLogIndex;
     }

@@ -31,7 +31,7 @@ public final class SingleThreadExecutor implements Executor {
             thread.execute(guarded(task));
             return true;
         } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "a task came after the end");
+            LOG.log(System.Logger.Level.DEBUG, "Dropped a task, because this member is stopped");
             return false;
         }
     }
@@ -40,7 +40,7 @@ public final class SingleThreadExecutor implements Executor {
         try {
             thread.schedule(guarded(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "a timer came after the end");
+            LOG.log(System.Logger.Level.DEBUG, "Dropped a timer, because this member is stopped");
         }
     }
 
@@ -64,7 +64,7 @@ public final class SingleThreadExecutor implements Executor {
             try {
                 task.run();
             } catch (RuntimeException e) {
-                LOG.log(System.Logger.Level.ERROR, "a task of the member failed", e);
+                LOG.log(System.Logger.Level.ERROR, "A task of the metadata member failed", e);
             }
         };
     }

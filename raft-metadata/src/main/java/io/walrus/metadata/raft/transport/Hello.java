@@ -152,7 +152,7 @@ public record Hello(
             return Base64.getEncoder()
                     .encodeToString(mac.doFinal(said.getBytes(StandardCharsets.UTF_8)));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has HmacSHA256", e);
+            throw new IllegalStateException("this JVM does not support HmacSHA256", e);
         }
     }
 

@@ -166,7 +166,7 @@ public final class MemberPort {
      * when the connection was opened.
      */
     public void selfChanged() {
-        links.values().forEach(link -> link.reset("this member says hello again"));
+        links.values().forEach(link -> link.reset("this member is repeating its handshake"));
     }
 
     /** Whether somebody has connected here and has not said yet who he is. */
@@ -238,7 +238,7 @@ public final class MemberPort {
     private void dispatch(IncomingCall call) {
         Consumer<IncomingCall> handler = handlers.get(call.name());
         if (handler == null) {
-            call.fail("nobody here answers " + call.name());
+            call.fail("this member has no handler for " + call.name());
             return;
         }
         try {

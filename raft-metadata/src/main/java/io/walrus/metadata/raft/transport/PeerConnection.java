@@ -156,7 +156,7 @@ public final class PeerConnection {
                 return failed(
                         answer,
                         PortException.Kind.NOT_SENT,
-                        PENDING_MAX + " calls to " + address() + " wait for an answer");
+                        PENDING_MAX + " calls to " + address() + " are waiting for a response");
             }
             if (state == State.OPEN && !isThere(callee, attempt)) {
                 return notThere(answer, attempt, callee);
@@ -192,7 +192,7 @@ public final class PeerConnection {
             state = State.CLOSED;
         }
         if (current != null) {
-            broken(current, "this member stops");
+            broken(current, "this member is stopping");
         }
     }
 
@@ -229,7 +229,7 @@ public final class PeerConnection {
             late = attempt == opening && state == State.OPENING;
         }
         if (late) {
-            broken(opening, "no hello within " + connectTimeoutMillis + " ms");
+            broken(opening, "no handshake within " + connectTimeoutMillis + " ms");
         }
     }
 
@@ -260,7 +260,7 @@ public final class PeerConnection {
                 frame = from.parser.next(PortFrame.BYTES_MAX);
             }
         } catch (IllegalArgumentException | MetadataFormatException e) {
-            broken(from, "not understood: " + e.getMessage());
+            broken(from, "malformed message: " + e.getMessage());
         }
     }
 
@@ -281,7 +281,7 @@ public final class PeerConnection {
 
     private void welcomed(Attempt from, Hello hello) {
         if (!hello.isProved(Hello.Side.CALLED, from.challenged, secret)) {
-            broken(from, "the shared secret is not the same");
+            broken(from, "the shared secret does not match");
             return;
         }
         policy.heard(hello);
@@ -300,7 +300,7 @@ public final class PeerConnection {
                         case TOO_OLD -> who + " runs a release that is too old: upgrade it";
                         case OUTDATED -> who + " runs on an old copy of its directory";
                         case NOT_YET -> "this member is still starting";
-                        default -> who + " is not a member, or not known to be here";
+                        default -> who + " is not a member, or is not known at this address";
                     });
             return;
         }
@@ -340,7 +340,7 @@ public final class PeerConnection {
             return failed(
                     answer,
                     PortException.Kind.NOT_SENT,
-                    "%s is not %s any more, but %s"
+                    "%s is no longer %s, but %s"
                             .formatted(address(), callee.raftName(), at.raftName));
         }
         return failed(

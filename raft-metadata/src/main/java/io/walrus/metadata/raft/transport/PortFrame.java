@@ -35,7 +35,7 @@ public record PortFrame(byte kind, long callId, String name, byte[] body) {
         int length = Math.addExact(FIXED_BYTES + ascii.length, body.length);
         if (length > BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "a message is at most "
+                    "a message must be at most "
                             + BYTES_MAX
                             + " bytes, found "
                             + length

@@ -19,6 +19,6 @@ public final class PortNodeOptions extends NodeOptions {
 
     @Override
     public NodeOptions copy() {
-        throw new UnsupportedOperationException("a member's options are not shared");
+        throw new UnsupportedOperationException("a member's options cannot be copied");
     }
 }

@@ -49,7 +49,7 @@ public final class PortRpcClient implements RpcClient {
 
     @Override
     public void closeConnection(Endpoint endpoint) {
-        port.resetMember(SnapshotUri.raftName(endpoint), "the library closed it");
+        port.resetMember(SnapshotUri.raftName(endpoint), "JRaft closed the connection");
     }
 
     @Override

@@ -77,7 +77,7 @@ final class PortSession {
                 frame = nextFrame();
             }
         } catch (IllegalArgumentException | MetadataFormatException e) {
-            refuse(0, "not understood: " + e.getMessage());
+            refuse(0, "malformed message: " + e.getMessage());
         }
     }
 
@@ -88,7 +88,7 @@ final class PortSession {
     private void greet(PortFrame frame) {
         Hello hello = codec.decode("hello", Hello.class, frame.body());
         if (!hello.isProved(Hello.Side.CALLER, challenge, secret)) {
-            refuse(frame.callId(), "the shared secret is not the same");
+            refuse(frame.callId(), "the shared secret does not match");
             return;
         }
         policy.heard(hello);
@@ -162,7 +162,7 @@ final class PortSession {
         }
         boolean mayAsk = PortNames.forGuests(frame.name()) || access == MemberPolicy.Access.MEMBER;
         if (!mayAsk) {
-            send(PortFrame.failure(frame.callId(), "only members may ask for " + frame.name()));
+            send(PortFrame.failure(frame.callId(), "only members may send " + frame.name()));
             return;
         }
         requests.accept(new Call(frame));

@@ -173,7 +173,7 @@ final class PortTest {
     void failureAndUnknownNameAreAnswers() {
         MemberPort client = port("two", "c", "secret");
         assertFails(client, "broken", PortException.Kind.FAILED, "no luck");
-        assertFails(client, "never heard", PortException.Kind.FAILED, "nobody here");
+        assertFails(client, "never heard", PortException.Kind.FAILED, "no handler");
     }
 
     @Test
@@ -199,7 +199,7 @@ final class PortTest {
                 "{\"v\":1,\"hello\":{\"clusterId\":\"c\",\"nodeId\":2,\"storeId\":\"s\","
                         + "\"raftAddress\":\"h:1\",\"challenge\":\"x\",\"proof\":null}}";
         var frame = new PortFrame(PortFrame.REQUEST, 1, PortNames.HELLO, bytes(hello));
-        assertThat(refusalOf(frame.encoded().getBytes())).contains("not understood", "proof");
+        assertThat(refusalOf(frame.encoded().getBytes())).contains("malformed message", "proof");
     }
 
     @Test
