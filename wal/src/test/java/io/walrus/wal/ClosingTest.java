@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 /** A file that will not close keeps no other one open, and is told. */
 final class ClosingTest {
 
-    private static final Predicate<Path> STREAMS = path -> path.toString().contains("/streams/");
+    private static final Predicate<Path> STREAMS = path -> LogPaths.isBelow(path, "streams");
 
     @Test
     void theFirstRefusalIsToldWithTheLaterOnesInIt() {

@@ -9,6 +9,7 @@ import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -160,7 +161,7 @@ final class FailedForceCrashProofTest {
         LogOnDisk log = logOf(FsyncPolicy.each(), backend);
         append(log, 0, SYNCED);
         log.disk.cutPowerAfterFault(step);
-        log.disk.failOnce(DiskCall.FORCE, file -> file.toString().contains("/journal/"), 0);
+        log.disk.failOnce(DiskCall.FORCE, file -> LogPaths.isBelow(file, "journal"), 0);
         WalException unknown = refused(() -> log.append(text(SYNCED)));
         assertThat(unknown.kind()).as(how).isEqualTo(Kind.FAILED);
         assertThat(unknown.mayHaveHappened()).as(how).isTrue();
@@ -196,7 +197,7 @@ final class FailedForceCrashProofTest {
     }
 
     private static boolean isOfAStream(Path file) {
-        return file.toString().contains("/streams/");
+        return LogPaths.isBelow(file, "streams");
     }
 
     private static void openOn(LogOnDisk log, SimulatedDisk next) {

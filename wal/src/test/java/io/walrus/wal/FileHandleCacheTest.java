@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.wal.Setups.Setup;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -72,9 +73,7 @@ final class FileHandleCacheTest {
     }
 
     private long streamFilesOpen() {
-        return disk.openPaths().stream()
-                .filter(path -> path.toString().contains("/streams/"))
-                .count();
+        return disk.openPaths().stream().filter(path -> LogPaths.isBelow(path, "streams")).count();
     }
 
     /** A preparer may hold one that is not counted yet. */
@@ -294,7 +293,7 @@ final class FileHandleCacheTest {
                         heard.set(true);
                     }
                 };
-        disk.failOnce(DiskCall.CLOSE, path -> path.toString().contains("/streams/"), 0);
+        disk.failOnce(DiskCall.CLOSE, path -> LogPaths.isBelow(path, "streams"), 0);
         openUnsynced(Backend.MAPPED, observer);
         appendToAll("first ");
         wal.sync();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.proof.ManualClock;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -154,7 +155,7 @@ final class FullDiskRescueTest {
     void aTruncatedActiveFileThatWasLeftBehindIsDeletedAtTheNextOpening() {
         try (Wal wal = open(options())) {
             append(wal);
-            disk.failAlways(DiskCall.DELETE, path -> path.toString().contains("/streams/"));
+            disk.failAlways(DiskCall.DELETE, path -> LogPaths.isBelow(path, "streams"));
             wal.truncateBefore(TOPIC, 1);
             disk.heal();
         }
@@ -176,7 +177,7 @@ final class FullDiskRescueTest {
 
     private List<Path> topicFiles() {
         return disk.sizes().keySet().stream()
-                .filter(path -> path.toString().contains("/streams/"))
+                .filter(path -> LogPaths.isBelow(path, "streams"))
                 .toList();
     }
 

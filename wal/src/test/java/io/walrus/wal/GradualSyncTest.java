@@ -3,6 +3,7 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ final class GradualSyncTest {
     void manyBytesAreSyncedWithoutACheckpoint() throws InterruptedException {
         var log = new LogOnDisk(FsyncPolicy.each(), Backend.MAPPED, JOURNAL_BYTES);
         log.append("first");
-        log.disk.failAlways(DiskCall.FORCE, path -> path.toString().contains("/streams/"));
+        log.disk.failAlways(DiskCall.FORCE, path -> LogPaths.isBelow(path, "streams"));
 
         WalException ended = null;
         for (int n = 0; n < MANY_ENTRIES && ended == null; n++) {

@@ -4,6 +4,7 @@ import static io.walrus.wal.LogOnDisk.TOPIC;
 import static io.walrus.wal.LogOnDisk.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ final class JournalReplayTest {
         log.closeCrashed();
         log.disk = next;
         for (Path file : next.files().keySet()) {
-            if (file.toString().contains("/streams/")) {
+            if (LogPaths.isBelow(file, "streams")) {
                 next.delete(file);
             }
         }
@@ -42,7 +43,7 @@ final class JournalReplayTest {
 
     private Path journal() {
         return log.disk.files().keySet().stream()
-                .filter(path -> path.toString().contains("/journal/"))
+                .filter(path -> LogPaths.isBelow(path, "journal"))
                 .findFirst()
                 .orElseThrow();
     }

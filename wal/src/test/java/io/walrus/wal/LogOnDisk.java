@@ -3,6 +3,7 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.walrus.wal.proof.ManualClock;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -124,7 +125,7 @@ public final class LogOnDisk {
     /** The one file of the only stream, or the last one. */
     Path lastFile() {
         return disk.files().keySet().stream()
-                .filter(path -> path.toString().contains("/streams/"))
+                .filter(path -> LogPaths.isBelow(path, "streams"))
                 .reduce((earlier, later) -> later)
                 .orElseThrow();
     }

@@ -7,6 +7,7 @@ import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.proof.Effort;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -150,7 +151,7 @@ final class LogSurgeryProofTest {
         written.files()
                 .forEach(
                         (path, bytes) -> {
-                            if (path.toString().contains("/streams/")) {
+                            if (LogPaths.isBelow(path, "streams")) {
                                 cutEverywhere(written, path, bytes, end);
                             }
                         });
@@ -219,7 +220,7 @@ final class LogSurgeryProofTest {
     private static void requireMayRefuse(Path hurt, String how, WalException refused) {
         boolean mayRefuse =
                 hurt != null
-                        && !hurt.toString().contains("/streams/")
+                        && !LogPaths.isBelow(hurt, "streams")
                         && Set.of(Kind.DAMAGED, Kind.NEWER_VERSION, Kind.FOREIGN)
                                 .contains(refused.kind());
         if (!mayRefuse) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -36,7 +37,7 @@ final class ManyStreamsSyncTest {
         for (int skip = 0; skip < 2 * TOPICS; skip += 7) {
             var log = new LogOnDisk(FsyncPolicy.none(), backend);
             appendToAll(log);
-            log.disk.failOnce(DiskCall.FORCE, path -> path.toString().contains("/streams/"), skip);
+            log.disk.failOnce(DiskCall.FORCE, path -> LogPaths.isBelow(path, "streams"), skip);
             assertThat(LogOnDisk.refused(log.wal::sync).kind()).isEqualTo(Kind.FAILED);
             assertThat(log.refusalOf("later").kind()).isEqualTo(Kind.STOPPED);
             log.disk.heal();

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * What this process holds of logs at a moment: its handles and mappings of files in tests'
@@ -35,7 +36,7 @@ record OpenResources(Map<String, Long> counts) {
 
     /** Whether the system tells what a process has open. */
     static boolean isTold() {
-        return Files.isDirectory(HANDLES) && Files.isReadable(MAPPINGS);
+        return OS.LINUX.isCurrentOs() && Files.isDirectory(HANDLES) && Files.isReadable(MAPPINGS);
     }
 
     /** Engine threads and open handles: released when a log is closed. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ final class WriteBuffersTest {
     private static final int ENTRIES = 600;
 
     private static boolean isStreamFile(Path path) {
-        return path.toString().contains("/streams/");
+        return LogPaths.isBelow(path, "streams");
     }
 
     @Test
@@ -108,7 +109,7 @@ final class WriteBuffersTest {
 
     private static List<Path> tailFiles(LogOnDisk log) {
         return log.disk.files().keySet().stream()
-                .filter(path -> path.toString().contains("/tails/"))
+                .filter(path -> LogPaths.isBelow(path, "tails"))
                 .toList();
     }
 
@@ -172,7 +173,7 @@ final class WriteBuffersTest {
             names = {"CREATE", "WRITE", "MAP"})
     void withoutATailFileFramesGoThroughTheMapping(DiskCall refused) {
         var log = new LogOnDisk(FsyncPolicy.none(), Backend.MAPPED);
-        log.disk.failOnce(refused, path -> path.toString().contains("/tails/"), 0);
+        log.disk.failOnce(refused, path -> LogPaths.isBelow(path, "tails"), 0);
         log.appendTexts(0, 1_000);
         // The next file of the topic tried again.
         assertThat(tailFiles(log)).hasSize(1);

@@ -3,6 +3,7 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.proof.ManualClock;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.sim.SimulatedRuntime;
 import io.walrus.wal.thread.EngineRuntime;
@@ -109,7 +110,7 @@ final class WrongClockTest {
             pass(MOMENT);
         }
         assertThat(disk.sizes().keySet())
-                .filteredOn(path -> path.toString().contains("/streams/"))
+                .filteredOn(path -> LogPaths.isBelow(path, "streams"))
                 .as("one step back starts one file")
                 .hasSize(2);
         pass(AGE.minusMinutes(1));

@@ -13,6 +13,7 @@ import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.proof.TopicModel.Presence;
 import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -653,7 +654,7 @@ public final class Simulation {
 
     private void flipBit() {
         List<Map.Entry<Path, byte[]>> files = new ArrayList<>();
-        disk.files(path -> path.toString().contains("/streams/"))
+        disk.files(path -> LogPaths.isBelow(path, "streams"))
                 .forEach(
                         (path, bytes) -> {
                             if (64 < bytes.length) {
