@@ -105,23 +105,6 @@
     <excludedGroups>slow</excludedGroups>
   </properties>
 
-  <!--
-    The parent POM of jraft-core is missing from some mirrors; a text-only stand-in lives here, so that an empty local
-    repository is enough everywhere. See node/docs/decisions.md.
-  -->
-  <repositories>
-    <repository>
-      <id>in-repo-parent-poms</id>
-      <url>file://${maven.multiModuleProjectDirectory}/raft-metadata/repository</url>
-      <releases>
-        <checksumPolicy>ignore</checksumPolicy>
-      </releases>
-      <snapshots>
-        <enabled>false</enabled>
-      </snapshots>
-    </repository>
-  </repositories>
-
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -518,7 +501,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Other projects get POMs that need neither the parent nor its repository. -->
+      <!-- Other projects get POMs that do not need this parent. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
@@ -527,9 +510,6 @@
           <flattenMode>ossrh</flattenMode>
           <outputDirectory>${project.build.directory}</outputDirectory>
           <flattenedPomFilename>published-pom.xml</flattenedPomFilename>
-          <pomElements>
-            <repositories>remove</repositories>
-          </pomElements>
         </configuration>
         <executions>
           <execution>

@@ -92,7 +92,6 @@
         <configuration>
           <systemPropertyVariables>
             <walrus.maven>${maven.home}</walrus.maven>
-            <walrus.downloads>${settings.localRepository}</walrus.downloads>
             <walrus.version>${project.version}</walrus.version>
           </systemPropertyVariables>
         </configuration>

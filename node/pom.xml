@@ -215,6 +215,7 @@
               <useMissingFile>true</useMissingFile>
               <missingFile>src/main/assembly/licences.properties</missingFile>
               <deployMissingFile>false</deployMissingFile>
+              <overrideUrl>${project.baseUri}src/main/assembly/licence-overrides.properties</overrideUrl>
             </configuration>
           </execution>
         </executions>

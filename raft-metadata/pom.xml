@@ -124,27 +124,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Projects that use what "mvn install" gives need the parent POM of jraft-core as well. -->
-      <plugin>
-        <artifactId>maven-install-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>parent-of-jraft</id>
-            <phase>install</phase>
-            <goals>
-              <goal>install-file</goal>
-            </goals>
-            <configuration>
-              <file>${project.basedir}/repository/com/alipay/sofa/jraft-parent/${jraft.version}/jraft-parent-${jraft.version}.pom</file>
-              <groupId>com.alipay.sofa</groupId>
-              <artifactId>jraft-parent</artifactId>
-              <version>${jraft.version}</version>
-              <packaging>pom</packaging>
-              <generatePom>false</generatePom>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -34,12 +34,6 @@ class UserProjectTest {
     private static final Path REPOSITORY = TARGET.resolve("user-repository");
     private static final Path PROJECT = TARGET.resolve("user-project");
 
-    /** What the build of Walrus has downloaded, as far as other projects find it as well. */
-    private static final Path DOWNLOADED = TARGET.resolve("downloaded");
-
-    /** The build has it from a repository inside of the checkout, and installs it. */
-    private static final String PARENT_OF_JRAFT = "com/alipay/sofa/jraft-parent";
-
     /** Artifact by directory. */
     private static final Map<String, String> MODULES =
             Map.of(
@@ -57,38 +51,11 @@ class UserProjectTest {
             String jar = module.getValue() + "-" + version() + ".jar";
             install(target.resolve(jar), module.getValue(), ".jar");
         }
-        installTheParentOfJraft();
-        link(Path.of(System.getProperty("walrus.downloads")), DOWNLOADED, PARENT_OF_JRAFT);
+
         Path source = Path.of(getClass().getResource("user-project").toURI());
         try (Stream<Path> files = Files.walk(source)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 copy(file, PROJECT.resolve(source.relativize(file).toString()));
-            }
-        }
-    }
-
-    private static void installTheParentOfJraft() throws IOException {
-        Path source = ROOT.resolve("raft-metadata/repository").resolve(PARENT_OF_JRAFT);
-        try (Stream<Path> files = Files.walk(source)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                copy(file, REPOSITORY.resolve(PARENT_OF_JRAFT).resolve(source.relativize(file)));
-            }
-        }
-    }
-
-    /** Links to all in a directory except for one path below it. */
-    private static void link(Path from, Path to, String without) throws IOException {
-        Files.createDirectories(to);
-        String[] steps = without.split("/", 2);
-        try (Stream<Path> entries = Files.list(from)) {
-            for (Path entry : entries.toList()) {
-                Path target = to.resolve(entry.getFileName());
-                if (!entry.endsWith(steps[0])) {
-                    Files.deleteIfExists(target);
-                    Files.createSymbolicLink(target, entry);
-                } else if (steps.length > 1) {
-                    link(entry, target, steps[1]);
-                }
             }
         }
     }

@@ -41,7 +41,7 @@
   <repositories>
     <repository>
       <id>downloaded</id>
-      <url>file://@project.build.directory@/downloaded</url>
+      <url>file://@settings.localRepository@</url>
       <releases>
         <checksumPolicy>ignore</checksumPolicy>
       </releases>
@@ -50,7 +50,7 @@
   <pluginRepositories>
     <pluginRepository>
       <id>downloaded</id>
-      <url>file://@project.build.directory@/downloaded</url>
+      <url>file://@settings.localRepository@</url>
       <releases>
         <checksumPolicy>ignore</checksumPolicy>
       </releases>
