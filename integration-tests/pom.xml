@@ -62,6 +62,17 @@
       <classifier>linux-x86_64</classifier>
       <scope>test</scope>
     </dependency>
+    <!-- The logging backend of the runnable jar, which walrus-node does not bring. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk-platform-logging</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- An old program in these tests calls the command line, which walrus-node does not bring. -->
     <dependency>
       <groupId>info.picocli</groupId>

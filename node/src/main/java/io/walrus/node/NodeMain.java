@@ -3,7 +3,7 @@ package io.walrus.node;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.command.NodeCommands;
-import io.walrus.node.logging.NodeLogging;
+import io.walrus.node.logging.LoggingBackend;
 import java.util.Map;
 import java.util.OptionalInt;
 
@@ -23,7 +23,7 @@ public final class NodeMain {
         if (done.isPresent()) {
             System.exit(done.getAsInt());
         }
-        NodeLogging.toStandardError();
+        LoggingBackend.toStandardError();
         System.exit(
                 WalrusCommandLine.run(
                         streams,

@@ -10,7 +10,10 @@ import java.util.stream.Stream;
  * Logs warnings to standard error in an application that has no configuration of Logback. Without
  * it, Logback prints every debug message of every library.
  *
- * <p>Logback finds it as a service; a configuration of the application takes precedence.
+ * <p>The runnable jar registers this class as a service, but the {@code walrus-node} library does
+ * not. An application that uses Logback can opt in by naming this class in its own {@code
+ * META-INF/services/ch.qos.logback.classic.spi.Configurator}. A Logback configuration file takes
+ * precedence.
  */
 public final class QuietLogging extends ContextAwareBase implements Configurator {
 

@@ -13,6 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -86,6 +87,11 @@ class UserProjectTest {
         assertThat(jars)
                 .as("libraries that only the command line needs")
                 .noneMatch(jar -> jar.matches("(picocli|jline|progressbar|ascii-table)-.*"));
+        assertThat(jars)
+                .as("logging libraries")
+                .filteredOn(jar -> jar.matches(".*(slf4j|logback|log4j).*"))
+                .singleElement(InstanceOfAssertFactories.STRING)
+                .startsWith("slf4j-api-");
     }
 
     @Test

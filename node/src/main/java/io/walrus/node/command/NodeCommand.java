@@ -8,7 +8,7 @@ import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
-import io.walrus.node.logging.NodeLogging;
+import io.walrus.node.logging.LoggingBackend;
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
@@ -125,7 +125,7 @@ class NodeCommand implements Callable<Integer> {
                 return 0;
             }
             if (logFile != null) {
-                NodeLogging.toFile(logFile);
+                LoggingBackend.toFile(logFile);
             }
             return run();
         } catch (IllegalArgumentException | IOException badOption) {

@@ -2,7 +2,8 @@
  * Configures Logback for a process that runs a node, where nothing else has configured it.
  *
  * <p>{@link io.walrus.node.logging.NodeLogging} sends warnings to standard error, or the whole log
- * to a file. The commands call it at their start; {@code io.walrus.node.QuietLogging} calls it in
- * an application that brings no configuration of its own. Depends on no other package of the node.
+ * to a file. The commands call it when they start, and {@code io.walrus.node.QuietLogging} calls it
+ * for a program that runs on the runnable jar. An embedded node never uses this package, because
+ * Logback is an optional dependency of the library.
  */
 package io.walrus.node.logging;
