@@ -43,7 +43,6 @@
     <jraft.version>1.4.1</jraft.version>
     <jackson.version>2.22.4</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <prometheus-metrics.version>1.7.0</prometheus-metrics.version>
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
     <slf4j.jdk-bridge.version>2.0.17</slf4j.jdk-bridge.version>
@@ -217,18 +216,6 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
-        <exclusions>
-          <!-- The text format is enough: the other one carries a protobuf of its own, 2 MB. -->
-          <exclusion>
-            <groupId>io.prometheus</groupId>
-            <artifactId>prometheus-metrics-exposition-formats</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>io.prometheus</groupId>
-        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-        <version>${prometheus-metrics.version}</version>
       </dependency>
       <dependency>
         <!-- Annotations only: Micrometer and ascii-table want different ones. -->

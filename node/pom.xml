@@ -14,6 +14,12 @@
 
   <properties>
     <fuzz.skip>false</fuzz.skip>
+    <!--
+      Left out of the runnable jar: the text format is enough, and this one carries a 2 MB protobuf of its own. It is
+      not excluded as a dependency, because the text format would then have to be named with a version, which would
+      clash with the Prometheus libraries of an application that uses another version of Micrometer.
+    -->
+    <unused.artifact>prometheus-metrics-exposition-formats</unused.artifact>
   </properties>
 
   <dependencies>
@@ -51,11 +57,6 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
       <scope>compile</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <!-- The log's backend on io_uring: in the runnable jar, and for an application that asks for it. -->
     <dependency>
@@ -223,6 +224,7 @@
               <thirdPartyFilename>THIRD-PARTY.txt</thirdPartyFilename>
               <excludedScopes>test,provided</excludedScopes>
               <excludedGroups>io\.walrus</excludedGroups>
+              <excludedArtifacts>${unused.artifact}</excludedArtifacts>
               <failOnMissing>true</failOnMissing>
               <useMissingFile>true</useMissingFile>
               <missingFile>src/main/assembly/licences.properties</missingFile>
@@ -245,6 +247,7 @@
               <outputDirectory>${project.build.directory}/licences-of-libraries</outputDirectory>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>io.walrus</excludeGroupIds>
+              <excludeArtifactIds>${unused.artifact}</excludeArtifactIds>
               <includes>META-INF/*LICENSE*,META-INF/*NOTICE*</includes>
               <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
               <stripVersion>true</stripVersion>
@@ -265,6 +268,11 @@
             <configuration>
               <outputFile>${project.build.directory}/walrus.jar</outputFile>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <artifactSet>
+                <excludes>
+                  <exclude>io.prometheus:${unused.artifact}</exclude>
+                </excludes>
+              </artifactSet>
               <extraJars>
                 <extraJar>${project.build.directory}/licences.jar</extraJar>
               </extraJars>

@@ -102,6 +102,10 @@ class UserProjectTest {
                     .content()
                     .contains("<name>", "<description>", "<licenses>", "<developers>")
                     .doesNotContain("<parent>", "<repositories>", "${");
+            assertThat(dir.resolve(module + "-" + version() + ".pom"))
+                    .content()
+                    .as("only Micrometer chooses the version of the Prometheus libraries")
+                    .doesNotContain("<groupId>io.prometheus</groupId>");
         }
     }
 
