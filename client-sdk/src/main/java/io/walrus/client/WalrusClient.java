@@ -35,6 +35,7 @@ public interface WalrusClient {
      * that to the verticle it is created in: when that is undeployed, what has no reply fails.
      */
     static WalrusClient create(Vertx vertx, WalrusClientOptions options) {
+        VertxVersion.requireSupported();
         return VerbClient.create(vertx, new WalrusClientOptions(options));
     }
 
@@ -43,6 +44,7 @@ public interface WalrusClient {
      * verticle it is created in.
      */
     static WalrusClient over(Vertx vertx, CommandTransport transport) {
+        VertxVersion.requireSupported();
         return new VerbClient(vertx, new CallerContextTransport(vertx, transport));
     }
 

@@ -51,7 +51,7 @@ final class NodeConsole {
         this.wiring = wiring;
         this.clockNanos = clockNanos;
         this.status = new RunningNodeStatus(options, wiring, clockNanos);
-        this.metrics = isWanted() ? new NodeMetrics(status, events) : null;
+        this.metrics = isWanted() ? createMetrics() : null;
     }
 
     private boolean isWanted() {
@@ -118,6 +118,19 @@ final class NodeConsole {
                 .onSuccess(deployed -> opened(verticle))
                 .<Void>mapEmpty()
                 .recover(this::cannotListen);
+    }
+
+    /** An application's own dependencies can replace Micrometer or the Prometheus libraries. */
+    private NodeMetrics createMetrics() {
+        try {
+            return new NodeMetrics(status, events);
+        } catch (LinkageError cause) {
+            throw new IllegalStateException(
+                    "The metrics of a Walrus node require io.micrometer:micrometer-registry-prometheus"
+                            + " 1.13 or later, with the io.prometheus libraries in the version that"
+                            + " it depends on. Upgrade it, or set httpPort to -1 to run without the HTTP port.",
+                    cause);
+        }
     }
 
     private void opened(ConsoleVerticle verticle) {

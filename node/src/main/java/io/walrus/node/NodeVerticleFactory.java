@@ -2,7 +2,9 @@ package io.walrus.node;
 
 import io.vertx.core.Deployable;
 import io.vertx.core.Promise;
+import io.vertx.core.Verticle;
 import io.vertx.core.spi.VerticleFactory;
+import io.walrus.metadata.raft.classpath.HostLibraries;
 import java.util.concurrent.Callable;
 
 /**
@@ -30,5 +32,14 @@ public final class NodeVerticleFactory implements VerticleFactory {
                     new IllegalArgumentException(
                             "expected walrus:node, got " + verticleName + "; there is no other"));
         }
+    }
+
+    /** Only Vert.x 4 calls this method. Without it, that version throws an AbstractMethodError. */
+    @Override
+    @SuppressWarnings("deprecation")
+    public void createVerticle(
+            String verticleName, ClassLoader classLoader, Promise<Callable<Verticle>> promise) {
+        HostLibraries.requireVertx();
+        VerticleFactory.super.createVerticle(verticleName, classLoader, promise);
     }
 }

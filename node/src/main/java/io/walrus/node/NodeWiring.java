@@ -11,6 +11,7 @@ import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.DiskForecast;
@@ -124,7 +125,8 @@ final class NodeWiring {
         outOfMemory.start();
         return tls.start()
                 .compose(read -> readTokens())
-                .compose(read -> folders.check())
+                .compose(read -> checkProtobuf())
+                .compose(usable -> folders.check())
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
                 .compose(adopted -> reserveClientPort())
@@ -185,6 +187,16 @@ final class NodeWiring {
     /** The current rules. */
     AccessRules access() {
         return access;
+    }
+
+    /** The metadata member checks this too, but only after the log has been created. */
+    private Future<Void> checkProtobuf() {
+        return vertx.executeBlocking(
+                () -> {
+                    HostLibraries.requireProtobuf();
+                    return null;
+                },
+                false);
     }
 
     private Future<Void> openStorage() {

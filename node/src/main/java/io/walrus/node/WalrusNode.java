@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -52,6 +53,7 @@ public final class WalrusNode {
             NodeOptions options,
             boolean isAddressNew,
             Function<WalrusNode, Future<Void>> onUndeploy) {
+        HostLibraries.requireVertx();
         this.wiring =
                 new NodeWiring(
                         vertx,

@@ -34,13 +34,14 @@ final class ModuleMap {
             metadata.lease          : metadata
             metadata.codec          : metadata
             metadata.raft           : metadata
+            metadata.raft.classpath :
             metadata.raft.transport : metadata metadata.codec
             metadata.raft.storage   : metadata metadata.codec metadata.raft
             metadata.raft.replication : metadata metadata.codec metadata.raft metadata.raft.storage metadata.raft.transport
             metadata.raft.lease     : metadata metadata.codec metadata.lease metadata.raft metadata.raft.storage metadata.raft.replication metadata.raft.transport
             metadata.raft.membership : metadata metadata.codec metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease
             metadata.raft.lifecycle : metadata metadata.codec metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership
-            metadata.raft.RaftMetadata : metadata metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
+            metadata.raft.RaftMetadata : metadata metadata.raft.classpath metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
             metadata.raft.PortRpcFactory : metadata.raft.transport
 
             text                    :
@@ -70,7 +71,7 @@ final class ModuleMap {
             node.doctor             : node.observe text wal
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.lease wal client protocol text node.logging
+            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.raft.classpath metadata.lease wal client protocol text node.logging
             node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client

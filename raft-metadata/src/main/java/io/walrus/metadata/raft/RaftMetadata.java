@@ -8,6 +8,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.metadata.raft.lifecycle.ClusterMember;
 import io.walrus.metadata.raft.lifecycle.MemberLifecycle;
 import io.walrus.metadata.raft.lifecycle.StatusReader;
@@ -52,6 +53,8 @@ public final class RaftMetadata implements MetadataService {
                 new Thread(
                         () -> {
                             try {
+                                HostLibraries.requireVertx();
+                                HostLibraries.requireProtobuf();
                                 started.complete(
                                         new RaftMetadata(MemberLifecycle.start(vertx, settings)));
                             } catch (RuntimeException | Error e) {
