@@ -151,6 +151,16 @@
 
   <build>
     <plugins>
+      <!-- The packages for users. All others are internal. -->
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <sourceFileInclude>io/walrus/node/*.java</sourceFileInclude>
+            <sourceFileInclude>io/walrus/node/junit/*.java</sourceFileInclude>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>

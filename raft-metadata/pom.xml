@@ -106,6 +106,20 @@
   </dependencies>
   <build>
     <plugins>
+      <!-- The packages for users. All others are internal. -->
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <sourceFileInclude>io/walrus/metadata/*.java</sourceFileInclude>
+            <sourceFileInclude>io/walrus/metadata/raft/*.java</sourceFileInclude>
+          </sourceFileIncludes>
+          <sourceFileExcludes>
+            <!-- Public only because JRaft loads it as a service. -->
+            <sourceFileExclude>**/PortRpcFactory.java</sourceFileExclude>
+          </sourceFileExcludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>

@@ -8,5 +8,7 @@
  * io.walrus.cli.load.ReceivedEntries} what was taken against the marks on it. The command line
  * calls in, from any thread; each session of a load lives on an event loop and owns one connection.
  * Never: prints, blocks, or sends an entry twice.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.cli.load;

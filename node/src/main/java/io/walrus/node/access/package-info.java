@@ -6,5 +6,7 @@
  * {@link io.walrus.node.access.NewToken} generates a token. Any thread; no files, no clock. Tokens
  * are compared by their hash, and are neither kept nor logged. Requests that another node forwards
  * are not checked again: the node that received them from the client has done so.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.access;

@@ -4,5 +4,7 @@
  * <p>{@link io.walrus.node.append.AppendRouter} is the entry point. Each topic has a queue that
  * keeps the order of its appends, also while its leadership moves from one node to another: an
  * append waits for the next leader and fails only when its deadline has passed.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.append;

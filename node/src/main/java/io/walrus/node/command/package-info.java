@@ -5,5 +5,7 @@
  * <p>{@link io.walrus.node.command.NodeCommands} lists them for {@code io.walrus.node.NodeMain}. A
  * command runs on the caller's thread and blocks until it is done. It uses nodes through the public
  * API of {@code io.walrus.node}, which does not depend on this package.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.command;

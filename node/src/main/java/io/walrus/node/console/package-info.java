@@ -5,5 +5,7 @@
  * reports that may block are made on a worker thread. Read-only: no request changes anything, and
  * none is trusted to come from the console page. Names and payloads are sent as JSON only, and the
  * page shows them as text only.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.console;

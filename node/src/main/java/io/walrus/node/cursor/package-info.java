@@ -4,5 +4,7 @@
  * <p>The shared cursor hands each entry to one reader; the leader of the topic's open segment owns
  * it. Named cursors are positions in the metadata of the cluster, which any node reads and moves.
  * Entries of segments that other nodes hold are fetched from there.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.cursor;

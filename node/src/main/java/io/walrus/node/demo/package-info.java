@@ -5,5 +5,7 @@
  * <p>{@link io.walrus.node.demo.DemoCommand} is the entry point; it runs on the caller's thread and
  * blocks, as a command does. It starts the nodes as child processes and uses them over TCP through
  * the client, and no other package of the node.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.demo;

@@ -4,5 +4,7 @@
  * <p>{@link io.walrus.node.doctor.DoctorCommand}, the command {@code walrus doctor}, is the entry
  * point. It measures appends with the log engine, in a temporary directory that it removes. Blocks
  * its caller; does not start a node, connect to one, or read or change a data directory.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.doctor;

@@ -5,5 +5,7 @@
  * <p>{@code GroupState} is what a group knows, without I/O, clock or threads. The leader of the
  * group's own topic is its coordinator: it changes the state, and answers once the change is stored
  * in that topic.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.group;

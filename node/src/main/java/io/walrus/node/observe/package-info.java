@@ -7,5 +7,7 @@
  * call: reports are made from immutable views and counters, which {@link
  * io.walrus.node.observe.NodeStatus} provides. Nothing here changes the node, and only the check of
  * free disk space touches the file system.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.observe;

@@ -6,5 +6,7 @@
  * io.walrus.node.options.OptionValues} the environment. Both set the fields of a draft that the
  * caller passes in, so this package does not depend on {@code io.walrus.node.NodeOptions}. Any
  * thread may call; nothing here reads a file or the environment of the process by itself.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.options;

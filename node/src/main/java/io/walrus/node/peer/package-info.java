@@ -5,5 +5,7 @@
  * and replies come on event loops. Connections are pooled and pipelined and have limits and
  * time-outs of their own, so a hung node blocks no one who does not need it. Requests are never
  * repeated here.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.peer;

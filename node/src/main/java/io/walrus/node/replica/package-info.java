@@ -6,5 +6,7 @@
  * io.walrus.node.replica.ReplicaRequests} is the other end. {@link
  * io.walrus.node.replica.SegmentRecovery} finds the count of a segment without its leader, and
  * {@link io.walrus.node.replica.SegmentCopier} copies one. Any thread may call; nothing blocks.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.replica;

@@ -5,5 +5,7 @@
  * io.walrus.node.retention.RetentionMonitor} collects what it needs on the node that leads the
  * topic, and has the conclusion agreed to. Each node then deletes its own copies, which is the task
  * of {@link io.walrus.node.segment.RemovedSegments}.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.retention;

@@ -5,5 +5,7 @@
  * and replies come on any thread. {@link io.walrus.node.routing.Maintenance} does the periodic
  * work, and {@link io.walrus.node.routing.DataPlane} creates both. There is one handler for each
  * kind of request. What another node has forwarded is never forwarded again.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.routing;

@@ -4,5 +4,7 @@
  *
  * <p>{@link io.walrus.node.segment.Rollover} seals one segment and proposes the next. Restarts,
  * changes of the metadata and a planned transfer of leadership all lead to it.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.segment;

@@ -3,5 +3,7 @@
  * io.walrus.node.task.Scheduler}, so that a simulation can replace them. Retries, work that must
  * not overlap, and the reporting of work that is stuck are each implemented once, here. So is the
  * memory budget of a node.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.task;

@@ -4,5 +4,8 @@
  *
  * <p>Anybody may call in, on any thread. Times are nanoseconds of a monotonic clock that the caller
  * reads; this package never reads one, never waits and never touches a disk or a socket.
+ *
+ * <p>This package is internal and can change in any release, except for {@link
+ * io.walrus.metadata.lease.LeaseHolder}, which the API mentions.
  */
 package io.walrus.metadata.lease;

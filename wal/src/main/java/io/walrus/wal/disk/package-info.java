@@ -7,5 +7,7 @@
  * for as long as the disk takes. No result is swallowed: what the file system refuses comes out as
  * an {@code IOException}. An interrupt of the calling thread never closes a file. Never: interprets
  * a byte, caches, or retries.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.wal.disk;

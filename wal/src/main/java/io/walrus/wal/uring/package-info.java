@@ -6,5 +6,7 @@
  * each log submits the requests of all others, together if they come together, and hands out the
  * results. Names, directories, the lock and mappings are left to the JDK. Nothing here is loaded
  * unless a log asks for this backend.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.wal.uring;

@@ -4,5 +4,7 @@
  *
  * <p>The leader changes the members one at a time. A node repeats what it asks for until the
  * replicated state shows it, so that lost answers and new leaders do no harm.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.metadata.raft.membership;

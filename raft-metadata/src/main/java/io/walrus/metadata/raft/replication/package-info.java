@@ -5,5 +5,7 @@
  * <p>A member does its bookkeeping on one thread, its {@link
  * io.walrus.metadata.raft.replication.SingleThreadExecutor}; "the owning thread" is that one. Only
  * the published view is for everybody.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.metadata.raft.replication;

@@ -5,5 +5,7 @@
  * <p>Two members prove to each other that they know the shared secret before they say anything
  * else. A call fails as not sent, refused, or unanswered, so that the caller knows whether it may
  * have happened.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.metadata.raft.transport;
