@@ -236,10 +236,7 @@
               <excludedGroups>io\.walrus</excludedGroups>
               <excludedArtifacts>${unused.artifact}</excludedArtifacts>
               <failOnMissing>true</failOnMissing>
-              <useMissingFile>true</useMissingFile>
-              <missingFile>src/main/assembly/licences.properties</missingFile>
-              <deployMissingFile>false</deployMissingFile>
-              <overrideUrl>${project.baseUri}src/main/assembly/licence-overrides.properties</overrideUrl>
+              <overrideUrl>${project.baseUri}src/main/assembly/licences.properties</overrideUrl>
             </configuration>
           </execution>
         </executions>
