@@ -44,7 +44,7 @@ final class InFlightLimitTest {
     }
 
     private static WalOptions options() {
-        return WalOptions.in(Path.of("/log"));
+        return WalOptions.in(Path.of("/log").toAbsolutePath());
     }
 
     private static CompletableFuture<Long> append(Wal wal, int bytes) {

@@ -17,7 +17,7 @@ final class LateDamageTest {
     private static final String TOPIC = "orders";
     private static final String MARK = "second entry";
     private static final WalOptions OPTIONS =
-            WalOptions.in(Path.of("/data/log")).backend(Backend.MAPPED);
+            WalOptions.in(Path.of("/data/log").toAbsolutePath()).backend(Backend.MAPPED);
 
     private final SimulatedDisk disk = new SimulatedDisk(1);
 

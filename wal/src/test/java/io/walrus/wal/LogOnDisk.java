@@ -13,7 +13,7 @@ import java.util.List;
 /** A log on a simulated disk, for tests of one fault each; text for payloads. */
 public final class LogOnDisk {
 
-    public static final Path DIR = Path.of("/log");
+    public static final Path DIR = Path.of("/log").toAbsolutePath();
     public static final String TOPIC = "topic";
 
     final ManualClock clock = new ManualClock();

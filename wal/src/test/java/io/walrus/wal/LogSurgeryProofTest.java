@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("exhaustive")
 final class LogSurgeryProofTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
     private static final String PAYLOAD_TOPIC = "plain";
 
     /** How the log that is operated on came to its end. */

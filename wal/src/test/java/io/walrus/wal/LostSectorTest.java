@@ -17,7 +17,7 @@ class LostSectorTest {
 
     private static final String TOPIC = "orders";
     private static final WalOptions OPTIONS =
-            WalOptions.in(Path.of("/data/log"))
+            WalOptions.in(Path.of("/data/log").toAbsolutePath())
                     .fsync(FsyncPolicy.none())
                     .backend(Backend.FILE_CHANNEL);
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The engine as {@link SimulatedWal} runs it: on one thread, deterministic and crash-safe. */
 class SingleThreadedEngineTest {
 
-    private static final Path DIR = Path.of("/data/log");
+    private static final Path DIR = Path.of("/data/log").toAbsolutePath();
     private static final Duration INTERVAL = Duration.ofMillis(100);
 
     private final ManualTasks tasks = new ManualTasks();

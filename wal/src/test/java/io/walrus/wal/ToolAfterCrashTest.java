@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 /** The tools see what the next opening will see: also what only the journal holds. */
 class ToolAfterCrashTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
     private static final int SEEDS = Effort.of(12, 40);
 
     @TempDir private Path real;
@@ -164,7 +164,8 @@ class ToolAfterCrashTest {
         var out = new ByteArrayOutputStream();
         var print = new PrintStream(out, true, StandardCharsets.UTF_8);
         WalTool.run(new String[] {"dump", dir.toString()}, print, print);
-        return entries(out.toString(StandardCharsets.UTF_8)).size();
+        return entries(out.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n"))
+                .size();
     }
 
     /** So that its threads end; it can write nothing any more. */
@@ -193,7 +194,7 @@ class ToolAfterCrashTest {
         var out = new ByteArrayOutputStream();
         var print = new PrintStream(out, true, StandardCharsets.UTF_8);
         int code = WalTool.run(new String[] {verb, dir.toString()}, print, print);
-        String text = out.toString(StandardCharsets.UTF_8);
+        String text = out.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
         assertThat(code).as(text).isEqualTo(expectedCode);
         return text;
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The catalogue on a disk that tears, loses, rots, fills up and fails. */
 class CatalogFaultTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
     private static final Path FILE = DIR.resolve("catalog.log");
 
     private SimulatedDisk disk = new SimulatedDisk(1);

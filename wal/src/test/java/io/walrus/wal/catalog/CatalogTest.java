@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the catalogue does; its faults are told in {@link CatalogFaultTest}. */
 class CatalogTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
 
     private final SimulatedDisk disk = new SimulatedDisk(1);
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CursorStoreTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
     private static final Path FILE = DIR.resolve("cursors.dat");
     private static final long STREAM = 7;
     private static final int FIRST_SLOT_AT = 64;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class JournalTest {
 
-    private static final Path DIR = Path.of("/journal");
+    private static final Path DIR = Path.of("/journal").toAbsolutePath();
     private static final int FILE_BYTES = 1 << 20;
 
     private final SimulatedDisk disk = new SimulatedDisk(1);

@@ -48,7 +48,7 @@ public final class PublishedEndProof {
     /** Two of them are more than a stream's first file holds. */
     private static final int ENTRY_BYTES = 9 << 10;
 
-    private static final Path STREAMS = Path.of("/log/streams");
+    private static final Path STREAMS = Path.of("/log/streams").toAbsolutePath();
 
     private final CommitQueue written = new CommitQueue();
     private final Stream stream;

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DirectoryLockTest {
 
-    private static final Path DIR = Path.of("/data/log");
+    private static final Path DIR = Path.of("/data/log").toAbsolutePath();
     private static final Path FORMAT = DIR.resolve("format.walrus");
 
     private final SimulatedDisk disk = new SimulatedDisk(1);

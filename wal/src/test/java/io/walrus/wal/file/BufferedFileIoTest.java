@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** The last frames of a file wait in memory; its writer and its readers see one file. */
 final class BufferedFileIoTest {
 
-    private static final Path PATH = Path.of("/log/file");
+    private static final Path PATH = Path.of("/log/file").toAbsolutePath();
     private static final int FILE_BYTES = 64 << 10;
     private static final int TAIL_BYTES = 4 << 10;
     private static final int FRAME_BYTES = 1_000;

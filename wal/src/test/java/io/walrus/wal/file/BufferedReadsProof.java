@@ -21,7 +21,7 @@ import org.jetbrains.lincheck.datastructures.Operation;
  */
 public final class BufferedReadsProof {
 
-    private static final Path PATH = Path.of("/log/file");
+    private static final Path PATH = Path.of("/log/file").toAbsolutePath();
     private static final int FILE_BYTES = 64 << 10;
 
     /** A tail holds one of them: each append uses the memory again. */

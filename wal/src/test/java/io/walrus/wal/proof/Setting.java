@@ -15,7 +15,7 @@ record Setting(
     /** From that size on files are made ahead. */
     private static final long BIG_FILE_BYTES = 256 << 10;
 
-    static final Path DIR = Path.of("/log");
+    static final Path DIR = Path.of("/log").toAbsolutePath();
 
     static Setting of(Random random) {
         var clock = new ManualClock();

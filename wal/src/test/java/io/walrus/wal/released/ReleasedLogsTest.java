@@ -103,6 +103,6 @@ class ReleasedLogsTest {
         var out = new ByteArrayOutputStream();
         var print = new PrintStream(out, true, StandardCharsets.UTF_8);
         WalTool.run(new String[] {"verify", dir.toString()}, print, print);
-        return out.toString(StandardCharsets.UTF_8);
+        return out.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 final class SimulatedDiskTest {
 
-    private static final Path DIR = Path.of("/log");
+    private static final Path DIR = Path.of("/log").toAbsolutePath();
     private static final Path FILE = DIR.resolve("a");
     private static final Path OTHER = DIR.resolve("b");
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class OverlayDiskTest {
 
-    private static final Path DIR = Path.of("/dir");
+    private static final Path DIR = Path.of("/dir").toAbsolutePath();
     private static final Path FILE = DIR.resolve("file");
 
     private final SimulatedDisk below = new SimulatedDisk(1);

@@ -82,8 +82,8 @@ class WalToolTest {
                         new PrintStream(errBytes, true, StandardCharsets.UTF_8),
                         WalTool.StreamWords::plain,
                         disk);
-        out = outBytes.toString(StandardCharsets.UTF_8);
-        err = errBytes.toString(StandardCharsets.UTF_8);
+        out = outBytes.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
+        err = errBytes.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
         return code;
     }
 
