@@ -93,7 +93,10 @@ class WalToolTest {
 
     private Path file(String prefix) {
         try (Stream<Path> all = Files.walk(dir.resolve("log"))) {
-            return all.filter(path -> path.toString().contains(prefix) && Files.isRegularFile(path))
+            return all.filter(
+                            path ->
+                                    path.toString().replace('\\', '/').contains(prefix)
+                                            && Files.isRegularFile(path))
                     .sorted()
                     .findFirst()
                     .orElseThrow();
