@@ -163,7 +163,8 @@ final class Ring implements UringFile.Requests, Closeable {
     /** Sends one request through the parts of Netty that all others use. Its result is ignored. */
     private void tryOut() throws IOException {
         start(List.of(Request.read(-1, 0, ByteBuffer.allocateDirect(1)))).run();
-        if (failure != null) {
+        // Netty still completes requests while it shuts down after a failure.
+        if (loop.isShuttingDown()) {
             throw refusal();
         }
     }
@@ -221,6 +222,8 @@ final class Ring implements UringFile.Requests, Closeable {
             loop.execute(task);
             return true;
         } catch (RejectedExecutionException ended) {
+            // The reason is only known when the thread has ended.
+            EngineThreads.join(thread);
             return false;
         }
     }

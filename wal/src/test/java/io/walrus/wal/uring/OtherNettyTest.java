@@ -11,17 +11,16 @@ import io.netty.channel.uring.IoUringIoHandler;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,23 +42,32 @@ class OtherNettyTest {
         assumeTrue(Uring.obstacle().isEmpty(), "io_uring does not work here");
     }
 
+    /** Uses a process, because unloading a second Netty unregisters the first one's native code. */
     @Test
     void logWorksWithTheOldestSupportedNetty(@TempDir Path dir) throws Exception {
-        List<URL> path = new ArrayList<>();
+        var path = new StringJoiner(File.pathSeparator).add(OLDEST_NETTY + File.separator + "*");
         for (Class<?> type : List.of(Wal.class, Program.class)) {
-            path.add(type.getProtectionDomain().getCodeSource().getLocation());
+            path.add(
+                    Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI())
+                            .toString());
         }
-        try (Stream<Path> jars = Files.list(OLDEST_NETTY)) {
-            for (Path jar : jars.toList()) {
-                path.add(jar.toUri().toURL());
-            }
-        }
-        try (var loader =
-                new URLClassLoader(
-                        path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            var append = loader.loadClass(Program.class.getName()).getMethod("append", Path.class);
-            append.setAccessible(true);
-            append.invoke(null, dir);
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        Process child =
+                new ProcessBuilder(
+                                java,
+                                "-cp",
+                                path.toString(),
+                                Program.class.getName(),
+                                dir.toString())
+                        .redirectErrorStream(true)
+                        .start();
+        try {
+            assertThat(child.waitFor(50, TimeUnit.SECONDS)).isTrue();
+            String output =
+                    new String(child.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(child.exitValue()).as(output).isZero();
+        } finally {
+            child.destroyForcibly();
         }
 
         try (Wal wal = Wal.open(WalOptions.in(dir))) {
@@ -70,7 +78,8 @@ class OtherNettyTest {
     static final class Program {
         private Program() {}
 
-        public static void append(Path dir) {
+        public static void main(String[] arguments) {
+            Path dir = Path.of(arguments[0]);
             try (Wal wal = Wal.open(WalOptions.in(dir).backend(Backend.IO_URING))) {
                 wal.append("orders", new byte[10]);
             }
