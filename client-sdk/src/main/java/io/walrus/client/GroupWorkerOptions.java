@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 
@@ -20,6 +21,20 @@ public final class GroupWorkerOptions {
         holdMillis = other.holdMillis;
         delayMillis = other.delayMillis;
         delayMillisMax = other.delayMillisMax;
+    }
+
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public GroupWorkerOptions(JsonObject json) {
+        OptionsFormat.WORKER.read(json, this);
+    }
+
+    /** Returns the options as JSON, each under the name of its property. */
+    public JsonObject toJson() {
+        return OptionsFormat.WORKER.write(this);
     }
 
     /** How many entries the handler has at a time, 1 to 2,000. Default 10. */

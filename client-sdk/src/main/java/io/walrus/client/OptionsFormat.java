@@ -4,107 +4,372 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
 import java.math.BigDecimal;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** The client's options as JSON, each under the name of its property. */
-final class OptionsFormat {
+/** Converts an options class to and from JSON, in which each option has its property's name. */
+final class OptionsFormat<O> {
 
-    private OptionsFormat() {}
+    static final OptionsFormat<WalrusClientOptions> CLIENT =
+            new OptionsFormat<WalrusClientOptions>("client")
+                    .<List<String>>with(
+                            "addresses",
+                            options -> new JsonArray(new ArrayList<>(options.getAddresses())),
+                            WalrusClientOptions::setAddresses,
+                            OptionsFormat::texts)
+                    .with(
+                            "connectTimeoutMillis",
+                            WalrusClientOptions::getConnectTimeoutMillis,
+                            WalrusClientOptions::setConnectTimeoutMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "requestTimeoutMillis",
+                            WalrusClientOptions::getRequestTimeoutMillis,
+                            WalrusClientOptions::setRequestTimeoutMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "connectRoundsMax",
+                            WalrusClientOptions::getConnectRoundsMax,
+                            WalrusClientOptions::setConnectRoundsMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "reconnectPauseMillisMin",
+                            WalrusClientOptions::getReconnectPauseMillisMin,
+                            WalrusClientOptions::setReconnectPauseMillisMin,
+                            OptionsFormat::integer)
+                    .with(
+                            "reconnectPauseMillisMax",
+                            WalrusClientOptions::getReconnectPauseMillisMax,
+                            WalrusClientOptions::setReconnectPauseMillisMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "inFlightMax",
+                            WalrusClientOptions::getInFlightMax,
+                            WalrusClientOptions::setInFlightMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "pendingMax",
+                            WalrusClientOptions::getPendingMax,
+                            WalrusClientOptions::setPendingMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "pendingBytesMax",
+                            WalrusClientOptions::getPendingBytesMax,
+                            WalrusClientOptions::setPendingBytesMax,
+                            OptionsFormat::whole)
+                    .with(
+                            "frameBytesMax",
+                            WalrusClientOptions::getFrameBytesMax,
+                            WalrusClientOptions::setFrameBytesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "token",
+                            WalrusClientOptions::getToken,
+                            WalrusClientOptions::setToken,
+                            OptionsFormat::text)
+                    .with(
+                            "storedOnce",
+                            WalrusClientOptions::isStoredOnce,
+                            WalrusClientOptions::setStoredOnce,
+                            OptionsFormat::flag)
+                    .with(
+                            "straightToLeaders",
+                            WalrusClientOptions::isStraightToLeaders,
+                            WalrusClientOptions::setStraightToLeaders,
+                            OptionsFormat::flag)
+                    .with(
+                            "netClientOptions",
+                            options -> options.getNetClientOptions().toJson(),
+                            WalrusClientOptions::setNetClientOptions,
+                            OptionsFormat::net);
 
-    static JsonObject write(WalrusClientOptions options) {
-        return new JsonObject()
-                .put("addresses", new JsonArray(options.getAddresses()))
-                .put("connectTimeoutMillis", options.getConnectTimeoutMillis())
-                .put("requestTimeoutMillis", options.getRequestTimeoutMillis())
-                .put("connectRoundsMax", options.getConnectRoundsMax())
-                .put("reconnectPauseMillisMin", options.getReconnectPauseMillisMin())
-                .put("reconnectPauseMillisMax", options.getReconnectPauseMillisMax())
-                .put("inFlightMax", options.getInFlightMax())
-                .put("pendingMax", options.getPendingMax())
-                .put("pendingBytesMax", options.getPendingBytesMax())
-                .put("frameBytesMax", options.getFrameBytesMax())
-                .put("token", options.getToken())
-                .put("storedOnce", options.isStoredOnce())
-                .put("straightToLeaders", options.isStraightToLeaders())
-                .put("netClientOptions", options.getNetClientOptions().toJson());
+    static final OptionsFormat<TopicReaderOptions> READER =
+            new OptionsFormat<TopicReaderOptions>("reader")
+                    .with(
+                            "start",
+                            options -> json(options.getStart()),
+                            TopicReaderOptions::setStart,
+                            OptionsFormat::place)
+                    .with(
+                            "startTime",
+                            options -> options.getStartTime().map(Instant::toString).orElse(null),
+                            TopicReaderOptions::setStartTime,
+                            OptionsFormat::time)
+                    .with(
+                            "topicId",
+                            TopicReaderOptions::getTopicId,
+                            TopicReaderOptions::setTopicId,
+                            OptionsFormat::whole)
+                    .with(
+                            "readBytesMax",
+                            TopicReaderOptions::getReadBytesMax,
+                            TopicReaderOptions::setReadBytesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "pollMillisMax",
+                            TopicReaderOptions::getPollMillisMax,
+                            TopicReaderOptions::setPollMillisMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "retriesMax",
+                            TopicReaderOptions::getRetriesMax,
+                            TopicReaderOptions::setRetriesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "endingAtEnd",
+                            TopicReaderOptions::isEndingAtEnd,
+                            TopicReaderOptions::setEndingAtEnd,
+                            OptionsFormat::flag)
+                    .with(
+                            "cursor",
+                            TopicReaderOptions::getCursor,
+                            TopicReaderOptions::setCursor,
+                            OptionsFormat::text)
+                    .with(
+                            "commitMillis",
+                            TopicReaderOptions::getCommitMillis,
+                            TopicReaderOptions::setCommitMillis,
+                            OptionsFormat::integer);
+
+    static final OptionsFormat<TopicWriterOptions> WRITER =
+            new OptionsFormat<TopicWriterOptions>("writer")
+                    .with(
+                            "lingerMillis",
+                            TopicWriterOptions::getLingerMillis,
+                            TopicWriterOptions::setLingerMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "batchEntriesMax",
+                            TopicWriterOptions::getBatchEntriesMax,
+                            TopicWriterOptions::setBatchEntriesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "batchBytesMax",
+                            TopicWriterOptions::getBatchBytesMax,
+                            TopicWriterOptions::setBatchBytesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "queueBytesMax",
+                            TopicWriterOptions::getQueueBytesMax,
+                            TopicWriterOptions::setQueueBytesMax,
+                            OptionsFormat::integer);
+
+    static final OptionsFormat<TopicTakerOptions> TAKER =
+            new OptionsFormat<TopicTakerOptions>("taker")
+                    .with(
+                            "entriesMax",
+                            TopicTakerOptions::getEntriesMax,
+                            TopicTakerOptions::setEntriesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "endingAtEnd",
+                            TopicTakerOptions::isEndingAtEnd,
+                            TopicTakerOptions::setEndingAtEnd,
+                            OptionsFormat::flag);
+
+    static final OptionsFormat<TopicGroupOptions> GROUP =
+            new OptionsFormat<TopicGroupOptions>("group")
+                    .with(
+                            "start",
+                            options -> json(options.getStart()),
+                            TopicGroupOptions::setStart,
+                            OptionsFormat::place)
+                    .with(
+                            "deliveriesMax",
+                            options ->
+                                    options.hasDeliveriesMax() ? options.getDeliveriesMax() : null,
+                            TopicGroupOptions::setDeliveriesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "deadLetters",
+                            options -> options.hasDeadLetters() ? options.getDeadLetters() : null,
+                            TopicGroupOptions::setDeadLetters,
+                            OptionsFormat::text)
+                    .with(
+                            "orderedByKey",
+                            TopicGroupOptions::isOrderedByKey,
+                            TopicGroupOptions::setOrderedByKey,
+                            OptionsFormat::flag);
+
+    static final OptionsFormat<TakeOptions> TAKE =
+            new OptionsFormat<TakeOptions>("take")
+                    .with(
+                            "entriesMax",
+                            TakeOptions::getEntriesMax,
+                            TakeOptions::setEntriesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "bytesMax",
+                            TakeOptions::getBytesMax,
+                            TakeOptions::setBytesMax,
+                            OptionsFormat::integer)
+                    .with(
+                            "holdMillis",
+                            TakeOptions::getHoldMillis,
+                            TakeOptions::setHoldMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "waitMillis",
+                            TakeOptions::getWaitMillis,
+                            TakeOptions::setWaitMillis,
+                            OptionsFormat::integer);
+
+    static final OptionsFormat<GroupWorkerOptions> WORKER =
+            new OptionsFormat<GroupWorkerOptions>("worker")
+                    .with(
+                            "concurrency",
+                            GroupWorkerOptions::getConcurrency,
+                            GroupWorkerOptions::setConcurrency,
+                            OptionsFormat::integer)
+                    .with(
+                            "holdMillis",
+                            GroupWorkerOptions::getHoldMillis,
+                            GroupWorkerOptions::setHoldMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "delayMillis",
+                            GroupWorkerOptions::getDelayMillis,
+                            GroupWorkerOptions::setDelayMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "delayMillisMax",
+                            GroupWorkerOptions::getDelayMillisMax,
+                            GroupWorkerOptions::setDelayMillisMax,
+                            OptionsFormat::integer);
+
+    /** The getter returns null for an option that is not set, which is then left out. */
+    private record Option<O>(Function<O, @Nullable Object> getter, BiConsumer<O, Object> setter) {}
+
+    private final String kind;
+    private final Map<String, Option<O>> byName = new LinkedHashMap<>();
+
+    private OptionsFormat(String kind) {
+        this.kind = kind;
     }
 
-    static void read(JsonObject json, WalrusClientOptions options) {
+    private <V> OptionsFormat<O> with(
+            String name,
+            Function<O, @Nullable Object> getter,
+            BiConsumer<O, V> setter,
+            Function<Object, V> parser) {
+        byName.put(
+                name,
+                new Option<>(
+                        getter, (options, value) -> setter.accept(options, parser.apply(value))));
+        return this;
+    }
+
+    JsonObject write(O options) {
+        var json = new JsonObject();
+        byName.forEach(
+                (name, option) -> {
+                    Object value = option.getter().apply(options);
+                    if (value != null) {
+                        json.put(name, value);
+                    }
+                });
+        return json;
+    }
+
+    /** Applies the options in the order of their declaration, whatever their order in the JSON. */
+    void read(JsonObject json, O options) {
         for (String name : json.fieldNames()) {
-            if (json.getValue(name) == null) {
+            if (!byName.containsKey(name)) {
                 throw new IllegalArgumentException(
-                        "client option " + name + " is null; leave it out for its default");
-            }
-            try {
-                read(json, name, options);
-            } catch (ClassCastException | NullPointerException wrongType) {
-                throw new IllegalArgumentException(
-                        "client option " + name + " has another type; came: " + json.getValue(name),
-                        wrongType);
+                        "unknown %s option %s; expected one of %s"
+                                .formatted(kind, name, byName.keySet()));
             }
         }
+        byName.forEach(
+                (name, option) -> {
+                    if (json.containsKey(name)) {
+                        set(options, name, option, json.getValue(name));
+                    }
+                });
     }
 
-    private static void read(JsonObject json, String name, WalrusClientOptions options) {
-        switch (name) {
-            case "addresses" ->
-                    options.setAddresses(
-                            json.getJsonArray(name).stream().map(String.class::cast).toList());
-            case "connectTimeoutMillis" -> options.setConnectTimeoutMillis(integer(json, name));
-            case "requestTimeoutMillis" -> options.setRequestTimeoutMillis(integer(json, name));
-            case "connectRoundsMax" -> options.setConnectRoundsMax(integer(json, name));
-            case "reconnectPauseMillisMin" ->
-                    options.setReconnectPauseMillisMin(integer(json, name));
-            case "reconnectPauseMillisMax" ->
-                    options.setReconnectPauseMillisMax(integer(json, name));
-            case "inFlightMax" -> options.setInFlightMax(integer(json, name));
-            case "pendingMax" -> options.setPendingMax(integer(json, name));
-            case "pendingBytesMax" -> options.setPendingBytesMax(whole(json, name));
-            case "frameBytesMax" -> options.setFrameBytesMax(integer(json, name));
-            case "token" -> options.setToken(json.getString(name));
-            case "storedOnce" -> options.setStoredOnce(json.getBoolean(name));
-            case "straightToLeaders" -> options.setStraightToLeaders(json.getBoolean(name));
-            case "netClientOptions" -> options.setNetClientOptions(net(json.getJsonObject(name)));
-            default ->
-                    throw new IllegalArgumentException(
-                            "no such client option: "
-                                    + name
-                                    + "; there are "
-                                    + write(options).fieldNames());
-        }
-    }
-
-    private static int integer(JsonObject json, String name) {
-        long number = whole(json, name);
-        if (number != (int) number) {
+    private void set(O options, String name, Option<O> option, @Nullable Object value) {
+        if (value == null) {
             throw new IllegalArgumentException(
-                    "client option "
-                            + name
-                            + " is at most "
-                            + Integer.MAX_VALUE
-                            + "; came: "
-                            + number);
+                    "%s option %s is null; leave it out to use the default".formatted(kind, name));
+        }
+        try {
+            option.setter().accept(options, value);
+        } catch (RuntimeException invalid) {
+            // NetClientOptions throws exceptions of many types.
+            throw new IllegalArgumentException(
+                    "invalid %s option %s: %s".formatted(kind, name, invalid.getMessage()),
+                    invalid);
+        }
+    }
+
+    private static int integer(@Nullable Object value) {
+        long number = whole(value);
+        if (number != (int) number) {
+            throw expected("a 32-bit integer", value);
         }
         return (int) number;
     }
 
-    private static long whole(JsonObject json, String name) {
+    private static long whole(@Nullable Object value) {
         try {
-            return new BigDecimal(json.getNumber(name).toString()).longValueExact();
-        } catch (ArithmeticException | NumberFormatException noLong) {
-            throw new IllegalArgumentException(
-                    "client option " + name + " is a whole number; came: " + json.getValue(name),
-                    noLong);
+            return new BigDecimal(as(Number.class, "an integer", value).toString())
+                    .longValueExact();
+        } catch (ArithmeticException | NumberFormatException notALong) {
+            throw expected("an integer", value);
         }
     }
 
-    /** What is Vert.x's own is read by Vert.x, which throws whatever it meets. */
-    private static NetClientOptions net(JsonObject json) {
-        try {
-            return new NetClientOptions(json);
-        } catch (RuntimeException refused) {
-            throw new IllegalArgumentException(
-                    "client option netClientOptions cannot be read: " + refused.getMessage(),
-                    refused);
+    private static boolean flag(Object value) {
+        return as(Boolean.class, "true or false", value);
+    }
+
+    private static String text(Object value) {
+        return as(String.class, "a string", value);
+    }
+
+    private static List<String> texts(Object value) {
+        return as(JsonArray.class, "an array of strings", value).stream()
+                .map(OptionsFormat::text)
+                .toList();
+    }
+
+    private static Instant time(Object value) {
+        return Instant.parse(text(value));
+    }
+
+    private static Place place(Object value) {
+        String form = "an object with a segment and an offset";
+        JsonObject json = as(JsonObject.class, form, value);
+        if (!json.fieldNames().equals(Set.of("segment", "offset"))) {
+            throw expected(form, value);
         }
+        return new Place(integer(json.getValue("segment")), whole(json.getValue("offset")));
+    }
+
+    private static JsonObject json(Place place) {
+        return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    }
+
+    private static NetClientOptions net(Object value) {
+        return new NetClientOptions(as(JsonObject.class, "an object", value));
+    }
+
+    private static <V> V as(Class<V> type, String form, @Nullable Object value) {
+        if (value == null || !type.isInstance(value)) {
+            throw expected(form, value);
+        }
+        return type.cast(value);
+    }
+
+    private static IllegalArgumentException expected(String form, @Nullable Object value) {
+        return new IllegalArgumentException("expected " + form + ", got " + value);
     }
 }

@@ -1,5 +1,7 @@
 package io.walrus.client;
 
+import io.vertx.core.json.JsonObject;
+
 /** How many entries a worker takes, and for how long. */
 public final class TakeOptions {
 
@@ -17,6 +19,20 @@ public final class TakeOptions {
         bytesMax = other.bytesMax;
         holdMillis = other.holdMillis;
         waitMillis = other.waitMillis;
+    }
+
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public TakeOptions(JsonObject json) {
+        OptionsFormat.TAKE.read(json, this);
+    }
+
+    /** Returns the options as JSON, each under the name of its property. */
+    public JsonObject toJson() {
+        return OptionsFormat.TAKE.write(this);
     }
 
     /** How many entries one request takes at most, 1 to 2,000. Default 100. */

@@ -30,6 +30,23 @@ public final class TopicGroupOptions {
         hasDeadLetters = other.hasDeadLetters;
     }
 
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public TopicGroupOptions(JsonObject json) {
+        OptionsFormat.GROUP.read(json, this);
+    }
+
+    /**
+     * Returns the options as JSON, each under the name of its property. Settings that were never
+     * set are left out.
+     */
+    public JsonObject toJson() {
+        return OptionsFormat.GROUP.write(this);
+    }
+
     /** The first entry that a new group gets. An existing group keeps its position. */
     public Place getStart() {
         return start;
@@ -86,6 +103,14 @@ public final class TopicGroupOptions {
     public TopicGroupOptions setOrderedByKey(boolean isOrderedByKey) {
         this.isOrderedByKey = isOrderedByKey;
         return this;
+    }
+
+    boolean hasDeliveriesMax() {
+        return hasDeliveriesMax;
+    }
+
+    boolean hasDeadLetters() {
+        return hasDeadLetters;
     }
 
     /** Whether the options replace every setting that an existing group can change. */

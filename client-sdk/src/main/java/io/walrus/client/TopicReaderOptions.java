@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.TopicName;
 import java.time.Instant;
 import java.util.Objects;
@@ -32,6 +33,20 @@ public final class TopicReaderOptions {
         endingAtEnd = other.endingAtEnd;
         cursor = other.cursor;
         commitMillis = other.commitMillis;
+    }
+
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public TopicReaderOptions(JsonObject json) {
+        OptionsFormat.READER.read(json, this);
+    }
+
+    /** Returns the options as JSON, each under the name of its property. */
+    public JsonObject toJson() {
+        return OptionsFormat.READER.write(this);
     }
 
     /** The place of the first entry wanted. Default: the topic's first. */

@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 
 /** How much a taker takes at once, and what it does when there is nothing. */
@@ -17,6 +18,20 @@ public final class TopicTakerOptions {
     public TopicTakerOptions(TopicTakerOptions other) {
         entriesMax = other.entriesMax;
         endingAtEnd = other.endingAtEnd;
+    }
+
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public TopicTakerOptions(JsonObject json) {
+        OptionsFormat.TAKER.read(json, this);
+    }
+
+    /** Returns the options as JSON, each under the name of its property. */
+    public JsonObject toJson() {
+        return OptionsFormat.TAKER.write(this);
     }
 
     /**

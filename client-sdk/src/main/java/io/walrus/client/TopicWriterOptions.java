@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 
@@ -20,6 +21,20 @@ public final class TopicWriterOptions {
         batchEntriesMax = other.batchEntriesMax;
         batchBytesMax = other.batchBytesMax;
         queueBytesMax = other.queueBytesMax;
+    }
+
+    /**
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
+     */
+    public TopicWriterOptions(JsonObject json) {
+        OptionsFormat.WRITER.read(json, this);
+    }
+
+    /** Returns the options as JSON, each under the name of its property. */
+    public JsonObject toJson() {
+        return OptionsFormat.WRITER.write(this);
     }
 
     /**

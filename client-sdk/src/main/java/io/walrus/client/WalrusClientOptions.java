@@ -39,12 +39,12 @@ public final class WalrusClientOptions {
      * refused.
      */
     public WalrusClientOptions(JsonObject json) {
-        OptionsFormat.read(json, this);
+        OptionsFormat.CLIENT.read(json, this);
     }
 
     /** All options, the token included: handle the text like one. */
     public JsonObject toJson() {
-        return OptionsFormat.write(this);
+        return OptionsFormat.CLIENT.write(this);
     }
 
     /** A copy, which later changes of the other do not touch. */
