@@ -1,9 +1,7 @@
 package io.walrus.client;
 
-import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
@@ -59,30 +57,10 @@ final class CallerContextTransport implements CommandTransport {
     @Override
     public Future<Void> close() {
         verticleEnd.cancel();
-        return here(transport.close());
+        return Contexts.onCaller(transport.close());
     }
 
     private <T> Future<T> here(Future<T> elsewhere) {
-        Context current = Vertx.currentContext();
-        Context caller = current == null ? ownContext : current;
-        Promise<T> promise = Promise.promise();
-        elsewhere.onComplete(result -> deliver(caller, promise, result));
-        return promise.future();
-    }
-
-    private static <T> void deliver(Context caller, Promise<T> promise, AsyncResult<T> result) {
-        if (Vertx.currentContext() == caller) {
-            complete(promise, result);
-        } else {
-            caller.runOnContext(turn -> complete(promise, result));
-        }
-    }
-
-    private static <T> void complete(Promise<T> promise, AsyncResult<T> result) {
-        if (result.succeeded()) {
-            promise.complete(result.result());
-        } else {
-            promise.fail(result.cause());
-        }
+        return Contexts.on(Contexts.currentOr(ownContext), elsewhere);
     }
 }

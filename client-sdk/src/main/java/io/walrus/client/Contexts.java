@@ -7,6 +7,8 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
+import java.lang.System.Logger.Level;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * class and {@link UndeployHook} import internal packages of Vert.x.
  */
 final class Contexts {
+
+    private static final System.Logger LOGGER = System.getLogger("io.walrus.client");
 
     private Contexts() {}
 
@@ -60,14 +64,14 @@ final class Contexts {
 
     /**
      * Queues a task on a context. If the context's threads are gone, as after undeploying a
-     * verticle with its own worker pool, the task runs on the calling thread so that its futures
-     * still complete.
+     * verticle with its own worker pool, the task runs on the calling thread so that it can still
+     * clean up.
      */
     static void post(Context context, Runnable task) {
         try {
             context.runOnContext(turn -> task.run());
         } catch (RejectedExecutionException shutDown) {
-            task.run();
+            runWithoutContext(task);
         }
     }
 
@@ -90,6 +94,11 @@ final class Contexts {
         }
     }
 
+    /** Returns the caller's context, or the given one if the caller has none. */
+    static Context currentOr(Context fallback) {
+        return Objects.requireNonNullElse(Vertx.currentContext(), fallback);
+    }
+
     /** Returns a future with the same result that completes on the caller's context, if any. */
     static <T> Future<T> onCaller(Future<T> future) {
         return on(Vertx.currentContext(), future);
@@ -97,12 +106,21 @@ final class Contexts {
 
     /** Returns a future with the same result that completes on the context, if there is one. */
     static <T> Future<T> on(@Nullable Context context, Future<T> future) {
-        if (context == null || future.isComplete()) {
+        if (context == null) {
             return future;
         }
-        Promise<T> promise = Promise.promise();
+        Promise<T> promise = promise(context);
+        // Queued, so that listeners never run inside an embedded node that shares the event loop.
         future.onComplete(result -> run(context, () -> promise.handle(result)));
         return promise.future();
+    }
+
+    /**
+     * Returns a promise whose listeners run on the context. An exception that a listener throws
+     * goes to the context's exception handler, whereas {@link Promise#promise()} discards it.
+     */
+    static <T> Promise<T> promise(Context context) {
+        return ((ContextInternal) context).promise();
     }
 
     /**
@@ -123,5 +141,14 @@ final class Contexts {
     /** Passes a failure to the exception handler of the context or of Vert.x, or else logs it. */
     static void report(Context context, Throwable failure) {
         ((ContextInternal) context).reportException(failure);
+    }
+
+    /** Listeners on a context without threads cannot run, which must not affect other callers. */
+    private static void runWithoutContext(Runnable task) {
+        try {
+            task.run();
+        } catch (RejectedExecutionException shutDown) {
+            LOGGER.log(Level.DEBUG, "Dropped a reply because its context is shut down");
+        }
     }
 }

@@ -79,7 +79,7 @@ public final class GroupWorker {
         this.held = new HeldEntries(eventLoop, group, options.getHoldMillis());
         this.loop =
                 new PullLoop<>(eventLoop, "worker of " + group, RetryPolicy.WORKER, new Takes());
-        this.undeployHook = UndeployHook.ofConsumer(context, this::onUndeploy);
+        this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
     }
 
     void start() {

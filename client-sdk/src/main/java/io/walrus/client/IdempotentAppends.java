@@ -97,7 +97,7 @@ final class IdempotentAppends {
                         entries,
                         bytes,
                         nanoClock.getAsLong() + timeoutNanos,
-                        Vertx.currentContext());
+                        Contexts.currentOr(eventLoop));
         producers.offer(topic, append).wake();
         if (producers.areTooMany()) {
             runOnEventLoop(producers::forgetIdle);
@@ -147,7 +147,7 @@ final class IdempotentAppends {
 
     /** To each other context all that one turn brought goes in one hop. */
     private void answer(PendingAppend append, Runnable answer) {
-        if (append.caller == null || append.caller == eventLoop) {
+        if (append.caller == eventLoop) {
             answer.run();
         } else {
             if (byContext.isEmpty()) {
@@ -161,7 +161,7 @@ final class IdempotentAppends {
     private void hop() {
         Map<Context, List<Runnable>> answers = byContext;
         byContext = new IdentityHashMap<>();
-        answers.forEach((context, all) -> context.runOnContext(turn -> all.forEach(Runnable::run)));
+        answers.forEach((context, all) -> Contexts.post(context, () -> all.forEach(Runnable::run)));
     }
 
     void runOnEventLoop(Runnable work) {

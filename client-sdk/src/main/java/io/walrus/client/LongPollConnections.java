@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
@@ -23,12 +24,14 @@ final class LongPollConnections {
     /** So many idle ones are kept open, or as many as are in use. */
     static final int IDLE_MAX = 4;
 
+    private final Context eventLoop;
     private final Supplier<TcpTransport> connect;
     private final Deque<TcpTransport> idle = new ArrayDeque<>();
     private final Set<TcpTransport> all = new HashSet<>();
     private boolean closed;
 
-    LongPollConnections(Supplier<TcpTransport> connect) {
+    LongPollConnections(Context eventLoop, Supplier<TcpTransport> connect) {
+        this.eventLoop = eventLoop;
         this.connect = connect;
     }
 
@@ -50,7 +53,10 @@ final class LongPollConnections {
             connection = idle.isEmpty() ? connect.get() : idle.poll();
             all.add(connection);
         }
-        return requests.apply(connection).onComplete(answered -> giveBack(connection));
+        // The connection is returned on the event loop, because the caller's context may be gone.
+        Future<Reply> reply = Contexts.callFrom(eventLoop, () -> requests.apply(connection));
+        return Contexts.on(
+                Contexts.currentOr(eventLoop), reply.andThen(answered -> giveBack(connection)));
     }
 
     private synchronized void giveBack(TcpTransport connection) {

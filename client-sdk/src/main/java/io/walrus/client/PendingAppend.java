@@ -19,10 +19,10 @@ final class PendingAppend {
     final long bytes;
     final long deadlineNanos;
 
-    /** Where the answer is given; null if the caller had no context. */
+    /** Where the answer is given: the caller's context, or else that of the client. */
     final Context caller;
 
-    final Promise<Place> promise = Promise.promise();
+    final Promise<Place> promise;
 
     /** Its rank among the appends to its topic. */
     long number;
@@ -44,6 +44,7 @@ final class PendingAppend {
         this.bytes = bytes;
         this.deadlineNanos = deadlineNanos;
         this.caller = caller;
+        this.promise = Contexts.promise(caller);
     }
 
     /** Gives it a segment and a number, to be sent. */

@@ -18,10 +18,10 @@ final class PendingRequest {
     /** How long it may take, what it asks the server to wait not counted. */
     final long patienceMillis;
 
-    /** Where the answer is given; null if the caller had no context. */
+    /** Where the answer is given: the caller's context, or else that of the connection. */
     final Context caller;
 
-    final Promise<Reply> promise = Promise.promise();
+    final Promise<Reply> promise;
     long deadlineNanos;
 
     PendingRequest(
@@ -31,5 +31,6 @@ final class PendingRequest {
         this.calledNanos = calledNanos;
         this.patienceMillis = patienceMillis;
         this.caller = caller;
+        this.promise = Contexts.promise(caller);
     }
 }

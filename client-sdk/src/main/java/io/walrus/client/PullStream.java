@@ -84,7 +84,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         this.policy = policy;
         this.source = source;
         this.loop = new PullLoop<>(context, name, policy, this);
-        this.undeployHook = UndeployHook.ofConsumer(context, this::onUndeploy);
+        this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
     }
 
     void handler(@Nullable Handler<T> newHandler) {

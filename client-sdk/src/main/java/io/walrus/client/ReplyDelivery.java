@@ -38,12 +38,12 @@ final class ReplyDelivery {
         Map<Context, List<Runnable>> batches = elsewhere;
         elsewhere = new IdentityHashMap<>();
         batches.forEach(
-                (context, answers) -> context.runOnContext(turn -> answers.forEach(Runnable::run)));
+                (context, answers) -> Contexts.post(context, () -> answers.forEach(Runnable::run)));
     }
 
     private void answer(PendingRequest request, Runnable answer) {
         gate.leave(request.bytes);
-        if (request.caller == null || request.caller == eventLoop) {
+        if (request.caller == eventLoop) {
             answer.run();
         } else {
             elsewhere.computeIfAbsent(request.caller, context -> new ArrayList<>()).add(answer);

@@ -98,6 +98,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         this.delivery = new ReplyDelivery(context, gate);
         this.longPolls =
                 new LongPollConnections(
+                        context,
                         () -> new TcpTransport(vertx, options, nanoClock, random, context));
         this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
@@ -142,7 +143,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                         bytes,
                         nanoClock.getAsLong(),
                         patienceMillis,
-                        Vertx.currentContext());
+                        Contexts.currentOr(context));
         inbox.add(request);
         askForATurn();
         return request.promise.future();

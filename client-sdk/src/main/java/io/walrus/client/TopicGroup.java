@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -54,13 +56,7 @@ public final class TopicGroup {
         this.incarnations = incarnations;
         this.topic = topic;
         this.name = name;
-        this.acks =
-                new AckBatches(
-                        (ids, receipts) ->
-                                ask(
-                                        ids,
-                                        new GroupCommand.Acknowledge(topic, name, receipts),
-                                        reply -> null));
+        this.acks = new AckBatches(this::sendAcknowledgements);
     }
 
     /**
@@ -175,7 +171,15 @@ public final class TopicGroup {
     public Future<Void> acknowledge(List<TakenEntry> entries) {
         var parts = new ArrayList<Future<Void>>();
         byIncarnation(entries).forEach((ids, some) -> parts.add(acks.add(ids, receipts(some))));
-        return parts.size() == 1 ? parts.get(0) : Future.join(parts).mapEmpty();
+        return Contexts.onCaller(parts.size() == 1 ? parts.get(0) : Future.join(parts).mapEmpty());
+    }
+
+    /** Later acknowledgements wait for this reply, so it must not go to a blocked worker thread. */
+    private Future<Void> sendAcknowledgements(Incarnation ids, List<Receipt> receipts) {
+        var command = new GroupCommand.Acknowledge(topic, name, receipts);
+        Context caller = Vertx.currentContext();
+        Supplier<Future<Void>> send = () -> ask(ids, command, reply -> null);
+        return caller == null ? send.get() : Contexts.callFrom(Contexts.eventLoopOf(caller), send);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
+import java.util.Objects;
 
 /**
  * Appends entries to one topic, with back-pressure: the queue is what was written and is not
@@ -16,7 +17,7 @@ import io.vertx.core.streams.WriteStream;
  * and one future. Entries are in the log in the order of the writes. After the first failed write
  * the writer refuses all further ones, so that no gap goes unnoticed; those in flight behind it may
  * still be written. Writes may come from any thread; handlers run, and futures complete, on the
- * context that created the writer.
+ * context that created the writer. Undeploying its verticle sends a lingering batch immediately.
  */
 public final class TopicWriter implements WriteStream<Buffer> {
 
@@ -34,7 +35,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private final TopicWriterOptions options;
     private final BatchSender sender;
     private final Context context;
-    private final Promise<Void> ended = Promise.promise();
+    private final Promise<Void> ended;
 
     // Guarded by this, for the length of a few assignments; no handler is called under it.
     private Handler<Throwable> exceptionHandler;
@@ -58,14 +59,18 @@ public final class TopicWriter implements WriteStream<Buffer> {
         this.sender = new BatchSender(client, topic);
         this.queueBytesMax = options.getQueueBytesMax();
         this.context = vertx.getOrCreateContext();
+        this.ended = Contexts.promise(context);
     }
 
     /**
-     * Appends one entry; completes when it is acknowledged. Writing past a full queue is accepted,
-     * and unwise. The bytes belong to the writer until then.
+     * Appends one entry. The write is accepted even if the queue is full. Do not modify the buffer
+     * until the future completes.
+     *
+     * @return a future that completes when the entry is acknowledged
      */
     @Override
     public Future<Void> write(Buffer payload) {
+        Objects.requireNonNull(payload, "payload");
         WriterBatch begun = null;
         Future<Void> acknowledged;
         // Sent under the lock, so that no two threads overtake each other between counting and
@@ -82,7 +87,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
                 sendGathered();
             }
             if (gathering == null) {
-                gathering = new WriterBatch(options);
+                gathering = new WriterBatch(context, options);
                 begun = gathering;
             }
             acknowledged = gathering.future();
@@ -106,14 +111,26 @@ public final class TopicWriter implements WriteStream<Buffer> {
     }
 
     private void sendSoon(WriterBatch begun) {
-        context.runOnContext(
-                turn -> {
-                    if (options.getLingerMillis() == 0) {
-                        sendIfGathering(begun);
-                    } else {
-                        vertx.setTimer(options.getLingerMillis(), due -> sendIfGathering(begun));
-                    }
-                });
+        if (options.getLingerMillis() == 0) {
+            Contexts.post(context, () -> sendIfGathering(begun));
+            return;
+        }
+        UndeployHook flush =
+                UndeployHook.ofStream(
+                        context,
+                        () -> {
+                            sendIfGathering(begun);
+                            return begun.future();
+                        });
+        long timer =
+                Contexts.after(context, options.getLingerMillis(), () -> sendIfGathering(begun));
+        flush.register();
+        begun.future()
+                .onComplete(
+                        settled -> {
+                            vertx.cancelTimer(timer);
+                            flush.cancel();
+                        });
     }
 
     private synchronized void sendIfGathering(WriterBatch batch) {
@@ -144,7 +161,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
         return ended.future();
     }
 
-    /** How many bytes may be in flight before {@link #writeQueueFull()}; default 1 MiB. */
+    /** Sets the number of unacknowledged bytes at which the queue is full. The default is 1 MiB. */
     @Override
     public synchronized TopicWriter setWriteQueueMaxSize(int maxSizeBytes) {
         if (maxSizeBytes < 1) {
@@ -152,6 +169,8 @@ public final class TopicWriter implements WriteStream<Buffer> {
                     "the queue holds at least 1 byte; came: " + maxSizeBytes);
         }
         queueBytesMax = maxSizeBytes;
+        owesDrain |= writeQueueFull();
+        drainIfLow();
         return this;
     }
 
@@ -183,10 +202,10 @@ public final class TopicWriter implements WriteStream<Buffer> {
 
     /** An answer may come while the batch is being sent: no handler runs under the lock. */
     private void settle(WriterBatch batch, Throwable cause) {
-        if (Vertx.currentContext() == context && !Thread.holdsLock(this)) {
+        if (Contexts.isCurrent(context) && !Thread.holdsLock(this)) {
             settleHere(batch, cause);
         } else {
-            context.runOnContext(turn -> settleHere(batch, cause));
+            Contexts.post(context, () -> settleHere(batch, cause));
         }
     }
 

@@ -26,7 +26,7 @@ final class UndeployHook implements Closeable {
     private static final int GRACE_MILLIS = 2_000;
 
     /** The hooks of all running streams and workers. */
-    private static final Set<UndeployHook> CONSUMERS = ConcurrentHashMap.newKeySet();
+    private static final Set<UndeployHook> STREAMS = ConcurrentHashMap.newKeySet();
 
     private final CloseFuture verticle;
     private final Supplier<Future<?>> action;
@@ -38,12 +38,12 @@ final class UndeployHook implements Closeable {
         this.action = action;
     }
 
-    /** Registers an action that must not block. It runs after the verticle's consumers stop. */
+    /** Registers an action that must not block. It runs after the verticle's streams stop. */
     static UndeployHook of(Context context, Runnable action) {
         CloseFuture verticle = ((ContextInternal) context).closeFuture();
         var hook =
                 new UndeployHook(
-                        context, () -> stopConsumers(verticle).onComplete(stopped -> action.run()));
+                        context, () -> stopStreams(verticle).onComplete(stopped -> action.run()));
         verticle.add(hook);
         return hook;
     }
@@ -53,13 +53,13 @@ final class UndeployHook implements Closeable {
      *
      * @param stop stops it without blocking; completes when its last requests are answered
      */
-    static UndeployHook ofConsumer(Context context, Supplier<Future<?>> stop) {
+    static UndeployHook ofStream(Context context, Supplier<Future<?>> stop) {
         return new UndeployHook(context, () -> withinGrace(context, stop.get()));
     }
 
-    /** Activates a consumer's hook, or runs it now if the verticle is already undeployed. */
+    /** Activates a stream's hook, or runs it now if the verticle is already undeployed. */
     void register() {
-        CONSUMERS.add(this);
+        STREAMS.add(this);
         if (!verticle.add(this)) {
             run();
         }
@@ -67,7 +67,7 @@ final class UndeployHook implements Closeable {
 
     void cancel() {
         verticle.remove(this);
-        CONSUMERS.remove(this);
+        STREAMS.remove(this);
     }
 
     @Override
@@ -80,16 +80,16 @@ final class UndeployHook implements Closeable {
             action.get()
                     .onComplete(
                             result -> {
-                                CONSUMERS.remove(this);
+                                STREAMS.remove(this);
                                 done.complete();
                             });
         }
         return done.future();
     }
 
-    private static Future<?> stopConsumers(CloseFuture verticle) {
+    private static Future<?> stopStreams(CloseFuture verticle) {
         List<Future<Void>> stopping =
-                CONSUMERS.stream()
+                STREAMS.stream()
                         .filter(hook -> hook.verticle == verticle)
                         .map(UndeployHook::run)
                         .toList();

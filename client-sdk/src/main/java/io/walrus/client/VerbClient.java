@@ -302,7 +302,8 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> close() {
-        return appends == null ? transport.close() : appends.close().eventually(transport::close);
+        return Contexts.onCaller(
+                appends == null ? transport.close() : appends.close().eventually(transport::close));
     }
 
     private Future<Void> done(Command command) {

@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -11,11 +12,12 @@ final class WriterBatch {
 
     private final TopicWriterOptions options;
     private final List<Buffer> entries = new ArrayList<>();
-    private final Promise<Void> acknowledged = Promise.promise();
+    private final Promise<Void> acknowledged;
     private long bytes;
     private long weight;
 
-    WriterBatch(TopicWriterOptions options) {
+    WriterBatch(Context context, TopicWriterOptions options) {
+        this.acknowledged = Contexts.promise(context);
         this.options = options;
     }
 

@@ -22,12 +22,15 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -94,6 +97,37 @@ class ConsumersInVerticlesTest {
         }
         until(() -> app.state("offset") == 4);
         assertThat(seen).containsExactlyInAnyOrder("a1", "b1", "c1", "d1");
+    }
+
+    @Test
+    @EnabledForJreRange(min = JRE.JAVA_21)
+    void handlersOnVirtualThreadsAwaitConcurrentlyInAWorkerAndInOrderInAReader() {
+        app.fill("a", "b", "c");
+        Promise<Void> allStarted = Promise.promise();
+        var started = new AtomicInteger();
+        Function<TakenEntry, Future<?>> awaiting =
+                entry -> {
+                    if (started.incrementAndGet() == 3) {
+                        allStarted.complete();
+                    }
+                    return Future.succeededFuture(allStarted.future().await());
+                };
+        app.deploy(
+                ThreadingModel.VIRTUAL_THREAD,
+                () -> {
+                    app.group.work(new GroupWorkerOptions(), awaiting);
+                    app.client
+                            .reader(app.topic, new TopicReaderOptions())
+                            .handler(
+                                    entry -> {
+                                        seen.add("start " + entry.payload());
+                                        app.client.topics().await();
+                                        seen.add("end");
+                                    });
+                });
+
+        until(() -> app.state("offset") == 3 && seen.size() == 6);
+        assertThat(seen).containsExactly("start a", "end", "start b", "end", "start c", "end");
     }
 
     @Test
