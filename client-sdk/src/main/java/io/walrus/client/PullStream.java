@@ -164,10 +164,10 @@ final class PullStream<T> implements PullLoop.Owner<T> {
 
     @Override
     public void onFailure(Throwable cause) {
-        if (!isClosing) {
+        if (!isStopped()) {
             failAfterBuffer(cause);
-            advance();
         }
+        advance();
     }
 
     @Override
@@ -281,13 +281,13 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         undeployHook.cancel();
         Throwable cause = failure != null ? failure : isCancelled ? null : abortCause;
         failure = cause;
-        boolean isEndWanted = !isCancelled;
+        // An end handler that is set after a failure must not mistake it for a normal end.
+        Handler<Void> onEnd = isCancelled ? null : endHandler;
         try {
             if (cause != null) {
                 signalFailure(cause);
             }
-            Handler<Void> onEnd = endHandler;
-            if (onEnd != null && isEndWanted) {
+            if (onEnd != null && onEnd.equals(endHandler)) {
                 Contexts.dispatch(context, () -> onEnd.handle(null));
             } else if (cause == null) {
                 owesOutcome = true;
