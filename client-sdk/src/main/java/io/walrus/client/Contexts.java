@@ -34,7 +34,9 @@ final class Contexts {
                 : root.toBuilder().withThreadingModel(ThreadingModel.EVENT_LOOP).build();
     }
 
-    /** Returns a context on the same event loop whose resources Vert.x does not close by itself. */
+    /**
+     * Returns a context on the same event loop whose resources Vert.x does not close automatically.
+     */
     static Context detached(Context context) {
         return ((ContextInternal) context).toBuilder().withCloseFuture(new CloseFuture()).build();
     }

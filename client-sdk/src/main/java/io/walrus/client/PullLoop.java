@@ -16,7 +16,7 @@ final class PullLoop<T> {
     /** The stream or worker that the loop serves. */
     interface Owner<T> {
 
-        /** Sends the next request, or returns null if no entries are wanted at the moment. */
+        /** Sends the next request, or returns null if the owner needs no entries at the moment. */
         @Nullable Future<List<T>> pull();
 
         /** Receives the result of a request, which may be empty. */

@@ -32,7 +32,8 @@ final class ReaderSubscription implements Flow.Subscription {
             return;
         }
         if (amount < 1) {
-            reader.abort(new IllegalArgumentException("a demand is at least 1; came: " + amount));
+            reader.abort(
+                    new IllegalArgumentException("the demand must be at least 1, got " + amount));
             return;
         }
         reader.fetch(amount);

@@ -31,7 +31,7 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
     private static final int PAUSE_MILLIS_MIN = 5;
     private static final int PAUSE_MILLIS_MAX = 200;
 
-    /** The longest pause after a failure that somebody has to fix, such as a missing group. */
+    /** The longest pause after a failure that an operator has to fix, such as a missing group. */
     private static final int PERMANENT_PAUSE_MILLIS_MAX = 1_000;
 
     /** About five seconds of pauses. A segment that is still unknown by then does not exist. */
@@ -45,7 +45,7 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
         return new RetryPolicy(Scope.CURSOR, options.getRetriesMax(), options.getPollMillisMax());
     }
 
-    /** Whether the cause of a failure is expected to pass by itself. */
+    /** Whether the cause of a failure is expected to be temporary. */
     boolean isTransient(Throwable failure) {
         return WalrusClientException.mayRetry(failure)
                 || isUnknownSegment(failure)

@@ -5,11 +5,13 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why a request has no good answer, and the two questions every failure answers: retry? may it have
  * happened?
  */
+@SuppressWarnings("exports")
 public final class WalrusClientException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -61,7 +63,8 @@ public final class WalrusClientException extends RuntimeException {
      * A request that was never sent: a retry cannot make a duplicate; whether it makes sense, the
      * kind tells.
      */
-    public static WalrusClientException notSent(Kind kind, String message, Throwable cause) {
+    public static WalrusClientException notSent(
+            Kind kind, String message, @Nullable Throwable cause) {
         boolean mayRetry =
                 switch (kind) {
                     case CANNOT_CONNECT, CONNECTION_LOST, OVERLOADED, TIMED_OUT -> true;

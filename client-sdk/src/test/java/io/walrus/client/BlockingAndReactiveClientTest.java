@@ -183,7 +183,7 @@ class BlockingAndReactiveClientTest {
         client().publisher("t", new TopicReaderOptions()).subscribe(wrong);
         wrong.subscription.get().request(0);
         Awaitility.await().until(() -> wrong.end.get() != null);
-        assertThat(wrong.end.get()).contains("a demand is at least 1");
+        assertThat(wrong.end.get()).contains("the demand must be at least 1");
         wrong.subscription.get().request(1);
         assertThat(wrong.entries).isEmpty();
     }

@@ -184,6 +184,7 @@ class VertxContractsTest {
     }
 
     @Test
+    @SuppressWarnings("NullAway") // The null is the invalid input under test.
     void writerStillWorksAfterANullPayload() {
         TopicWriter writer = client.writer("t");
 

@@ -56,6 +56,14 @@ final class ConsumerFixture implements AutoCloseable {
                     }
 
                     @Override
+                    public Future<Reply> sendApart(Command.Wait wait) {
+                        // A taker's WAIT on the shared connection would hold up the test's other
+                        // requests.
+                        return client.waitForShared(topic, wait.timeoutMillis())
+                                .map(ready -> ready ? Reply.ok() : Reply.empty());
+                    }
+
+                    @Override
                     public Future<Void> close() {
                         return Future.succeededFuture();
                     }

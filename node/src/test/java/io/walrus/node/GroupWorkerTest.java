@@ -218,7 +218,7 @@ class GroupWorkerTest {
         var done = new CompletableFuture<Void>();
         vertx.runOnContext(
                 turn -> {
-                    arrival.complete();
+                    vertx.runOnContext(next -> arrival.complete());
                     queued.complete();
                     done.join();
                 });

@@ -113,7 +113,7 @@ class VertxPageTest {
                 .map(block -> block.group(1));
     }
 
-    /** Only the ports are changed, so that the snippet uses none that belongs to somebody else. */
+    /** Only the ports are changed, so that the snippet uses no port of another process. */
     private void assertPrints(String snippet, List<String> expected) throws Exception {
         if (!snippet.contains(ADDRESS)) {
             assertThat(snippet)
