@@ -1,6 +1,5 @@
 package io.walrus.node.peer;
 
-import com.alipay.sofa.jraft.rpc.Connection;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
