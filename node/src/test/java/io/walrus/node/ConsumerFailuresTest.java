@@ -35,6 +35,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,7 +44,7 @@ class ConsumerFailuresTest {
 
     private static NodeFixture node;
 
-    private final ConsumerFixture app = new ConsumerFixture(node);
+    private ConsumerFixture app;
     private final List<String> seen = new CopyOnWriteArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
@@ -55,6 +56,11 @@ class ConsumerFailuresTest {
     @AfterAll
     static void stopNode() {
         node.close();
+    }
+
+    @BeforeEach
+    void startApplication() {
+        app = new ConsumerFixture(node);
     }
 
     @AfterEach

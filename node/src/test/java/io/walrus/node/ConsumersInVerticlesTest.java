@@ -28,6 +28,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
@@ -42,7 +43,7 @@ class ConsumersInVerticlesTest {
 
     private static NodeFixture node;
 
-    private final ConsumerFixture app = new ConsumerFixture(node);
+    private ConsumerFixture app;
     private final List<String> seen = new CopyOnWriteArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
@@ -54,6 +55,11 @@ class ConsumersInVerticlesTest {
     @AfterAll
     static void stopNode() {
         node.close();
+    }
+
+    @BeforeEach
+    void startApplication() {
+        app = new ConsumerFixture(node);
     }
 
     @AfterEach
