@@ -8,6 +8,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
@@ -59,7 +60,7 @@ final class NodeParts {
     Future<Void> stop(Stage stage) {
         isStopping = true;
         Future<Void> stopped = Future.succeededFuture();
-        for (Part part : parts) {
+        for (Part part : List.copyOf(parts)) {
             if (part.stage == stage && parts.remove(part)) {
                 stopped = stopped.eventually(part::stop);
             }
