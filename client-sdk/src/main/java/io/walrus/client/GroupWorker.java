@@ -71,7 +71,10 @@ public final class GroupWorker {
             TopicGroup group,
             GroupWorkerOptions options,
             Function<TakenEntry, Future<?>> handler) {
-        this.context = vertx.getOrCreateContext();
+        // The caller may belong to another Vert.x than the client, such as that of an embedded
+        // node.
+        this.context =
+                Objects.requireNonNullElseGet(Vertx.currentContext(), vertx::getOrCreateContext);
         this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;

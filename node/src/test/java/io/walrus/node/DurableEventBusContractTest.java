@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.Context;
+import io.vertx.core.Deployable;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
@@ -16,6 +20,8 @@ import io.vertx.core.eventbus.MessageConsumerOptions;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.spi.context.storage.ContextLocal;
+import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
@@ -41,6 +47,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The durable bus and its bridge follow the rules of the Vert.x event bus, and lose nothing. */
 class DurableEventBusContractTest {
@@ -49,6 +57,8 @@ class DurableEventBusContractTest {
     private static final String SUBSCRIBER = new EventBusBridgeOptions().getSubscriber();
     private static final int CONCURRENCY = 10;
     private static final int DELIVERIES_MAX = 2;
+
+    private static final ContextLocal<Object> TENANT = ContextLocal.registerLocal(Object.class);
 
     private static NodeFixture node;
 
@@ -67,6 +77,7 @@ class DurableEventBusContractTest {
                             .setWorker(
                                     new GroupWorkerOptions()
                                             .setConcurrency(CONCURRENCY)
+                                            .setHoldMillis(600_000)
                                             .setDelayMillis(1))
                             .setGroup(new TopicGroupOptions().setDeliveriesMax(DELIVERIES_MAX)));
     private final String topic = "orders-" + UUID.randomUUID();
@@ -85,6 +96,120 @@ class DurableEventBusContractTest {
     @AfterEach
     void closeVertx() {
         NodeFixture.await(vertx.close());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EVENT_LOOP", "WORKER"})
+    void consumerStopsWhenItsVerticleIsUndeployed(ThreadingModel model) {
+        String id =
+                deploy(
+                        model,
+                        context -> bus.consumer(topic, message -> note("old " + message.body())));
+        NodeFixture.await(bus.send(topic, "eggs"));
+        await().until(() -> seen.size() == 1 && isDrained(WORKERS));
+
+        NodeFixture.await(vertx.undeploy(id));
+        NodeFixture.await(bus.send(topic, "milk"));
+        consume(message -> note("new " + message.body()));
+
+        await().until(() -> seen.size() == 2);
+        assertThat(seen).containsExactly("old eggs", "new milk");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EVENT_LOOP", "WORKER"})
+    void eachMessageHasItsOwnDuplicateOfTheVerticlesContext(ThreadingModel model) {
+        NodeFixture.await(Future.all(bus.send(topic, "north"), bus.send(topic, "south")));
+
+        deploy(
+                model,
+                verticle ->
+                        bus.consumer(
+                                topic,
+                                message -> {
+                                    Context own = Vertx.currentContext();
+                                    seen.add(
+                                            own.threadingModel() + " inherited " + TENANT.get(own));
+                                    TENANT.put(own, message.body());
+                                    return bus.send(topic + ".audit", "seen")
+                                            .compose(
+                                                    sent ->
+                                                            note(
+                                                                    "kept "
+                                                                            + TENANT.get(
+                                                                                    Vertx
+                                                                                            .currentContext())));
+                                }));
+
+        await().until(() -> seen.size() == 4);
+        assertThat(seen)
+                .containsExactlyInAnyOrder(
+                        model + " inherited null",
+                        model + " inherited null",
+                        "kept north",
+                        "kept south");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EVENT_LOOP", "WORKER"})
+    void undeployedBridgeGivesBackWhatIsWaitingForAConsumer(ThreadingModel model) {
+        AtomicInteger attempts = countAttempts();
+        pausedConsumer(1_000);
+        NodeFixture.await(bus.publish(topic, "eggs"));
+        String id =
+                deploy(
+                        model,
+                        context ->
+                                bus.bridge(new EventBusBridgeOptions().addFromTopic(topic, "out")));
+        await().until(() -> attempts.get() > 0);
+
+        NodeFixture.await(vertx.undeploy(id));
+
+        await().until(() -> state(SUBSCRIBER, "waiting") == 1);
+    }
+
+    @Test
+    void consumerBelongsToItsVerticleEvenIfTheClientUsesAnotherVertx() {
+        var embedded =
+                DurableEventBus.create(vertx, node.node().client(), new DurableEventBusOptions());
+        String id =
+                deploy(
+                        ThreadingModel.EVENT_LOOP,
+                        context ->
+                                embedded.consumer(
+                                        topic,
+                                        message ->
+                                                note(
+                                                        "in "
+                                                                + Vertx.currentContext()
+                                                                        .deploymentID())));
+        NodeFixture.await(bus.send(topic, "eggs"));
+        await().until(() -> seen.size() == 1 && isDrained(WORKERS));
+
+        NodeFixture.await(vertx.undeploy(id));
+        NodeFixture.await(bus.send(topic, "milk"));
+        consume(message -> note(message.body()));
+
+        await().until(() -> seen.size() == 2);
+        assertThat(seen).containsExactly("in " + id, "milk");
+    }
+
+    @Test
+    void handlerThatThrowsIsReportedAndGetsTheMessageAgain() {
+        GroupWorker worker =
+                NodeFixture.await(
+                        bus.consumer(
+                                topic,
+                                message -> {
+                                    throw new IllegalStateException(
+                                            "delivery " + message.deliveries());
+                                }));
+        worker.exceptionHandler(failure -> seen.add(failure.getMessage()));
+
+        NodeFixture.await(bus.send(topic, "eggs"));
+
+        await().until(() -> seen.size() == 2);
+        assertThat(seen).containsExactly("delivery 1", "delivery 2");
     }
 
     @Test
@@ -408,6 +533,11 @@ class DurableEventBusContractTest {
 
     private void consume(Function<DurableMessage<Object>, Future<?>> handler) {
         NodeFixture.await(bus.consumer(topic, handler));
+    }
+
+    private String deploy(ThreadingModel model, Deployable verticle) {
+        return NodeFixture.await(
+                vertx.deployVerticle(verticle, new DeploymentOptions().setThreadingModel(model)));
     }
 
     private EventBusBridge bridge(EventBusBridgeOptions options) {

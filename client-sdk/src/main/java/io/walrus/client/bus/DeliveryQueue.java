@@ -52,11 +52,14 @@ final class DeliveryQueue {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** Call this on the queue's context. The future succeeds if the message can be acknowledged. */
+    /** Any thread may call this. The future succeeds if the message can be acknowledged. */
     Future<Void> deliver(DurableMessage<Object> message) {
         Promise<Void> done = Promise.promise();
-        waiting.add(new Delivery(nextSequence++, message, done));
-        drain();
+        context.runOnContext(
+                turn -> {
+                    waiting.add(new Delivery(nextSequence++, message, done));
+                    drain();
+                });
         return done.future();
     }
 
