@@ -43,6 +43,6 @@ final class AdmissionGate {
 
     @Override
     public String toString() {
-        return requests.get() + " requests of " + bytes.get() + " bytes";
+        return requests.get() + " requests (" + bytes.get() + " bytes)";
     }
 }

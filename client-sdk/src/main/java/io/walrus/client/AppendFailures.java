@@ -22,7 +22,7 @@ final class AppendFailures {
         return answer.result() instanceof Reply.Err err
                 ? WalrusClientException.refused(command, err)
                 : WalrusClientException.sent(
-                        Kind.MALFORMED, command, "came: " + answer.result(), null);
+                        Kind.MALFORMED, command, "unexpected reply " + answer.result(), null);
     }
 
     /**

@@ -54,6 +54,6 @@ final class AppendTimeouts {
 
     private static WalrusClientException notSentInTime() {
         return WalrusClientException.notSent(
-                Kind.TIMED_OUT, "time was up before it could be sent", null);
+                Kind.TIMED_OUT, "the request timed out before it could be sent", null);
     }
 }

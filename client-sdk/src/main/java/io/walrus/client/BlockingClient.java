@@ -133,7 +133,7 @@ public final class BlockingClient {
     private static void requireMayWait() {
         if (Context.isOnEventLoopThread()) {
             throw new IllegalStateException(
-                    "expected a thread that may wait, called on an event loop: use the futures of"
+                    "BlockingClient cannot be called on an event loop; use the futures of"
                             + " WalrusClient there, or executeBlocking");
         }
     }

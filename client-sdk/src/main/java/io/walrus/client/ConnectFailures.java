@@ -29,7 +29,7 @@ final class ConnectFailures {
     public String toString() {
         Set<String> different = Set.copyOf(reasons.values());
         return switch (different.size()) {
-                    case 0 -> "no answer yet";
+                    case 0 -> "no response yet";
                     case 1 -> different.iterator().next();
                     default ->
                             String.join(

@@ -12,7 +12,7 @@ final class ConnectReason {
     static String of(Throwable failure) {
         Throwable tls = tlsFailure(failure);
         if (tls != null) {
-            return "no TLS connection: " + tlsReason(tls);
+            return "the TLS handshake failed: " + tlsReason(tls);
         }
         if (failure instanceof UnknownHostException) {
             return "unknown host";
@@ -25,11 +25,12 @@ final class ConnectReason {
 
     static String advice(Throwable failure) {
         if (failure instanceof UnknownHostException) {
-            return "; is the name spelled right, and does DNS or /etc/hosts know it here?";
+            return "; check the spelling, and that DNS or /etc/hosts resolves it on this machine";
         }
         return tlsFailure(failure) == null
                 ? "; is a node running there?"
-                : "; does it speak TLS, and is its certificate trusted here and made for that host?";
+                : "; check that the server uses TLS, and that its certificate is trusted and matches"
+                        + " the host name";
     }
 
     /** The deepest cause has the certificate's fault; those around it say that there is one. */
@@ -41,7 +42,7 @@ final class ConnectReason {
         String message = deepest.getMessage() == null ? deepest.toString() : deepest.getMessage();
         // All that came follows, as hex.
         return message.startsWith("not an SSL/TLS record")
-                ? "the server answers without TLS"
+                ? "the server does not use TLS"
                 : message;
     }
 

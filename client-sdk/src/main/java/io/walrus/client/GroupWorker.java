@@ -162,7 +162,9 @@ public final class GroupWorker {
     private void handle(TakenEntry entry, Context own) {
         Future<?> done;
         try {
-            done = Objects.requireNonNull(handler.apply(entry), "the handler returned no future");
+            done =
+                    Objects.requireNonNull(
+                            handler.apply(entry), "the handler returned null instead of a future");
         } catch (Throwable thrown) {
             done = Future.failedFuture(thrown);
         }

@@ -46,7 +46,7 @@ public final class GroupWorkerOptions {
     public GroupWorkerOptions setConcurrency(int concurrency) {
         if (concurrency < 1 || concurrency > Command.BATCH_ENTRIES_MAX) {
             throw new IllegalArgumentException(
-                    "concurrency is 1 to 2,000 entries; came: " + concurrency);
+                    "concurrency must be between 1 and 2,000, got " + concurrency);
         }
         this.concurrency = concurrency;
         return this;
@@ -101,7 +101,7 @@ public final class GroupWorkerOptions {
     private static int checked(String name, int least, int millis) {
         if (millis < least || millis > GroupCommand.HOLD_MILLIS_MAX) {
             throw new IllegalArgumentException(
-                    "%s is %d to %d; came: %d"
+                    "%s must be between %d and %d, got %d"
                             .formatted(name, least, GroupCommand.HOLD_MILLIS_MAX, millis));
         }
         return millis;

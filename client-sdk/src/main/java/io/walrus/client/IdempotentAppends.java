@@ -77,13 +77,13 @@ final class IdempotentAppends {
         if (bytes > options.getFrameBytesMax()) {
             return refuse(
                     Kind.INVALID,
-                    "a request has at most %d bytes (frameBytesMax); came: %d; send smaller entries"
+                    "a request must be at most %d bytes (frameBytesMax), got %d; send smaller entries"
                             .formatted(options.getFrameBytesMax(), bytes));
         }
         if (!gate.tryEnter(bytes)) {
             return refuse(
                     Kind.OVERLOADED,
-                    gate + " wait for an answer already; wait for some before you go on");
+                    gate + " are already pending; wait for some to complete before sending more");
         }
         // Looked at after the gate: close() waits for all that passed it.
         if (closed) {

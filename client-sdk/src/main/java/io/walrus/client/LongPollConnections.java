@@ -48,7 +48,10 @@ final class LongPollConnections {
             }
             if (idle.isEmpty() && all.size() >= CONNECTIONS_MAX) {
                 return refuse(
-                        Kind.OVERLOADED, CONNECTIONS_MAX + " requests of this client wait already");
+                        Kind.OVERLOADED,
+                        "this client has reached its limit of "
+                                + CONNECTIONS_MAX
+                                + " requests that wait for entries");
             }
             connection = idle.isEmpty() ? connect.get() : idle.poll();
             all.add(connection);

@@ -15,7 +15,7 @@ public record Place(int segment, long offset) implements Comparable<Place> {
     public Place {
         if (segment < 1 || offset < 0) {
             throw new IllegalArgumentException(
-                    "a place is a segment from 1 and an offset from 0; came: "
+                    "a place must have a segment of at least 1 and an offset of at least 0, got "
                             + segment
                             + ":"
                             + offset);

@@ -113,7 +113,7 @@ final class PullLoop<T> {
         long pauseMillis = policy.pauseMillis(failure, earlier);
         LOGGER.log(
                 Level.DEBUG,
-                () -> "The %s retries in %d ms: %s".formatted(name, pauseMillis, failure));
+                () -> "The %s will retry in %d ms: %s".formatted(name, pauseMillis, failure));
         retryTimer =
                 Contexts.after(
                         context,

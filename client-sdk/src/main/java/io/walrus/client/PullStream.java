@@ -177,7 +177,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
             PullLoop.LOGGER.log(
                     Level.WARNING,
                     () ->
-                            "The %s gets no entries and keeps retrying: %s"
+                            "The %s cannot take entries and keeps retrying: %s"
                                     .formatted(name, cause.getMessage()));
         }
     }
@@ -185,7 +185,9 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     private Future<?> onUndeploy() {
         abort(
                 WalrusClientException.notSent(
-                        Kind.CLOSED, "the " + name + " was closed with its verticle", null));
+                        Kind.CLOSED,
+                        "the " + name + " was closed because its verticle was undeployed",
+                        null));
         return closed.future();
     }
 

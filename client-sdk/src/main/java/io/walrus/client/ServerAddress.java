@@ -15,9 +15,9 @@ final class ServerAddress {
             return SocketAddress.inetSocketAddress(port, parsed.host());
         } catch (IllegalArgumentException refused) {
             throw new IllegalArgumentException(
-                    "an address is host or host:port (1-65535), such as "
+                    "an address must be host or host:port (1-65535), such as "
                             + WalrusClientOptions.DEFAULT_ADDRESS
-                            + "; came: '"
+                            + ", got '"
                             + text
                             + "'; "
                             + refused.getMessage(),

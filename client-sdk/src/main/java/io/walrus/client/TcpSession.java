@@ -124,7 +124,7 @@ final class TcpSession implements FrameHandler {
         PendingRequest request = lost ? null : inFlight.peek();
         if (request == null) {
             if (!lost) {
-                abandon("a reply came that nobody asked for", null);
+                abandon("received a reply without a matching request", null);
             }
             return;
         }
@@ -140,7 +140,7 @@ final class TcpSession implements FrameHandler {
                             request.command,
                             malformed.getMessage(),
                             malformed));
-            abandon("a reply could not be understood", malformed);
+            abandon("received a malformed reply", malformed);
             return;
         }
         heard = true;
@@ -168,7 +168,7 @@ final class TcpSession implements FrameHandler {
     private String whyClosed() {
         return heard || socket.isSsl()
                 ? "the server closed the connection"
-                : "the server closed the connection and answered nothing; does it speak TLS?";
+                : "the server closed the connection without replying; does it require TLS?";
     }
 
     private boolean isOpenFor(Deque<PendingRequest> waiting) {

@@ -119,9 +119,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
             return refuse(
                     Kind.INVALID,
-                    "a request has at most "
+                    "a request must be at most "
                             + options.getFrameBytesMax()
-                            + " bytes (frameBytesMax); came: "
+                            + " bytes (frameBytesMax), got "
                             + bytes
                             + "; send smaller entries");
         }
@@ -129,7 +129,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             askForATurnIfEnding();
             return refuse(
                     Kind.OVERLOADED,
-                    gate + " wait for an answer already; wait for some before you go on");
+                    gate + " are already pending; wait for some to complete before sending more");
         }
         // Looked at after the gate: close() waits for all that passed it.
         if (closed.get()) {
@@ -493,7 +493,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
      * request goes elsewhere, if it can.
      */
     private void giveUpSilent(TcpSession silent, long nowNanos) {
-        String why = "no reply in time (" + silent.address() + ")";
+        String why = "timed out waiting for a reply from " + silent.address();
         while (isDue(silent.inFlight().peek(), nowNanos)) {
             PendingRequest request = silent.inFlight().poll();
             delivery.fail(
@@ -501,7 +501,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                     WalrusClientException.sent(Kind.TIMED_OUT, request.command, why, null));
         }
         addressIndex = (addressIndex + 1) % addresses.size();
-        silent.abandon("an earlier request had no reply in time", null);
+        silent.abandon("an earlier request timed out", null);
     }
 
     @Override
@@ -514,7 +514,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         long silentNanos = Math.min(now - heardNanos, now - oldest.calledNanos);
         if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(millis)) {
             addressIndex = (addressIndex + 1) % addresses.size();
-            session.abandon("silent for " + millis + " ms, while other nodes answer", null);
+            session.abandon(
+                    "no reply for " + millis + " ms, although other nodes are responding", null);
         }
     }
 

@@ -158,7 +158,8 @@ public final class TopicReader implements ReadStream<Entry> {
     public Future<Void> commit() {
         if (cursor == null) {
             return Future.failedFuture(
-                    new IllegalStateException("the reader has no cursor; name one in its options"));
+                    new IllegalStateException(
+                            "the reader has no cursor; set one with TopicReaderOptions.setCursor"));
         }
         Promise<Void> committed = Promise.promise();
         Contexts.run(context, () -> cursor.commit().onComplete(committed));

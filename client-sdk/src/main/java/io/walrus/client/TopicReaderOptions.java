@@ -180,7 +180,8 @@ public final class TopicReaderOptions {
     /** See {@link #getCommitMillis()}; at least 0. */
     public TopicReaderOptions setCommitMillis(int commitMillis) {
         if (commitMillis < 0) {
-            throw new IllegalArgumentException("commitMillis is at least 0; came: " + commitMillis);
+            throw new IllegalArgumentException(
+                    "commitMillis must be at least 0, got " + commitMillis);
         }
         this.commitMillis = commitMillis;
         return this;
@@ -188,7 +189,7 @@ public final class TopicReaderOptions {
 
     private static int atLeastOne(String name, int value) {
         if (value < 1) {
-            throw new IllegalArgumentException(name + " is at least 1; came: " + value);
+            throw new IllegalArgumentException(name + " must be at least 1, got " + value);
         }
         return value;
     }

@@ -46,7 +46,10 @@ public final class TopicTakerOptions {
     public TopicTakerOptions setEntriesMax(int entriesMax) {
         if (entriesMax < 1 || Command.BATCH_ENTRIES_MAX < entriesMax) {
             throw new IllegalArgumentException(
-                    "entriesMax is 1 to " + Command.BATCH_ENTRIES_MAX + "; came: " + entriesMax);
+                    "entriesMax must be between 1 and "
+                            + Command.BATCH_ENTRIES_MAX
+                            + ", got "
+                            + entriesMax);
         }
         this.entriesMax = entriesMax;
         return this;

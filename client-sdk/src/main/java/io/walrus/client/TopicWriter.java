@@ -81,7 +81,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
             }
             if (ending) {
                 return Future.failedFuture(
-                        new IllegalStateException("the writer to " + topic + " was ended"));
+                        new IllegalStateException("the writer to " + topic + " has been ended"));
             }
             if (gathering != null && !gathering.hasRoomFor(payload)) {
                 sendGathered();
@@ -166,7 +166,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
     public synchronized TopicWriter setWriteQueueMaxSize(int maxSizeBytes) {
         if (maxSizeBytes < 1) {
             throw new IllegalArgumentException(
-                    "the queue holds at least 1 byte; came: " + maxSizeBytes);
+                    "the write queue size must be at least 1 byte, got " + maxSizeBytes);
         }
         queueBytesMax = maxSizeBytes;
         owesDrain |= writeQueueFull();

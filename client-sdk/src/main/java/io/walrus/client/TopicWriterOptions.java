@@ -98,7 +98,7 @@ public final class TopicWriterOptions {
     private static int inRange(String name, int value, int min, int max) {
         if (value < min || max < value) {
             throw new IllegalArgumentException(
-                    name + " is " + min + " to " + max + "; came: " + value);
+                    name + " must be between " + min + " and " + max + ", got " + value);
         }
         return value;
     }

@@ -368,7 +368,8 @@ final class VerbClient implements WalrusClient {
     }
 
     private static <T> T unexpected(Reply reply) {
-        throw new UnexpectedReply("the transport gave a reply of another verb: " + reply);
+        throw new UnexpectedReply(
+                "the transport returned a reply that does not match the request: " + reply);
     }
 
     private static final class UnexpectedReply extends RuntimeException {

@@ -188,7 +188,7 @@ public interface WalrusClient {
      * A group of workers that share the topic's entries; nothing is asked or created by this call.
      */
     default TopicGroup group(String topic, String name) {
-        throw new UnsupportedOperationException("this client has no groups");
+        throw new UnsupportedOperationException("this client does not support groups");
     }
 
     /**

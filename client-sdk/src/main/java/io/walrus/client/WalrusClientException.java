@@ -94,7 +94,7 @@ public final class WalrusClientException extends RuntimeException {
                 false,
                 true,
                 command
-                        + ": no definite answer in time"
+                        + ": timed out without a definite reply"
                         + (last == null ? "" : " (" + last.getMessage() + ")")
                         + outcome(Verb.Effect.ONCE),
                 last);
@@ -106,8 +106,8 @@ public final class WalrusClientException extends RuntimeException {
                 command,
                 new Reply.Err(
                         ErrorCode.NO_LEADER,
-                        "the leader could not write it and has written a later one since; nothing"
-                                + " was stored, try again"));
+                        "the leader could not write this entry and has since written a later one;"
+                                + " nothing was stored, try again"));
     }
 
     /** A request that goes on although its caller has stopped waiting. */
@@ -117,8 +117,8 @@ public final class WalrusClientException extends RuntimeException {
                 null,
                 false,
                 true,
-                "interrupted while waiting for the answer; it may have happened, look before you"
-                        + " send it again",
+                "interrupted while waiting for the reply; it may have happened, so check before"
+                        + " you send it again",
                 cause);
     }
 
@@ -186,8 +186,8 @@ public final class WalrusClientException extends RuntimeException {
     private static String outcome(Verb.Effect effect) {
         return switch (effect) {
             case NONE -> "; nothing was changed";
-            case REPEATABLE -> "; it may have happened, sending it again does no harm";
-            case ONCE -> "; it may have happened, look before you send it again";
+            case REPEATABLE -> "; it may have happened, but it is safe to send again";
+            case ONCE -> "; it may have happened, so check before you send it again";
         };
     }
 }

@@ -91,7 +91,7 @@ public final class WalrusClientOptions {
     public WalrusClientOptions setAddresses(List<String> addresses) {
         if (addresses.isEmpty()) {
             throw new IllegalArgumentException(
-                    "at least one address is wanted, such as " + DEFAULT_ADDRESS);
+                    "expected at least one address, such as " + DEFAULT_ADDRESS);
         }
         addresses.forEach(ServerAddress::parse);
         this.addresses = List.copyOf(addresses);
@@ -144,7 +144,7 @@ public final class WalrusClientOptions {
     public WalrusClientOptions setConnectRoundsMax(int connectRoundsMax) {
         if (connectRoundsMax < 0) {
             throw new IllegalArgumentException(
-                    "connectRoundsMax is at least 0; came: " + connectRoundsMax);
+                    "connectRoundsMax must be at least 0, got " + connectRoundsMax);
         }
         this.connectRoundsMax = connectRoundsMax;
         return this;
@@ -214,7 +214,7 @@ public final class WalrusClientOptions {
     public WalrusClientOptions setPendingBytesMax(long pendingBytesMax) {
         if (pendingBytesMax < 1) {
             throw new IllegalArgumentException(
-                    "pendingBytesMax is at least 1; came: " + pendingBytesMax);
+                    "pendingBytesMax must be at least 1, got " + pendingBytesMax);
         }
         this.pendingBytesMax = pendingBytesMax;
         return this;
@@ -232,9 +232,9 @@ public final class WalrusClientOptions {
     public WalrusClientOptions setFrameBytesMax(int frameBytesMax) {
         if (frameBytesMax < 1 || frameBytesMax > FrameParser.FRAME_BYTES_MAX_CEILING) {
             throw new IllegalArgumentException(
-                    "frameBytesMax is 1 to "
+                    "frameBytesMax must be between 1 and "
                             + FrameParser.FRAME_BYTES_MAX_CEILING
-                            + "; came: "
+                            + ", got "
                             + frameBytesMax);
         }
         this.frameBytesMax = frameBytesMax;
@@ -288,7 +288,7 @@ public final class WalrusClientOptions {
 
     private static int atLeastOne(String name, int value) {
         if (value < 1) {
-            throw new IllegalArgumentException(name + " is at least 1; came: " + value);
+            throw new IllegalArgumentException(name + " must be at least 1, got " + value);
         }
         return value;
     }

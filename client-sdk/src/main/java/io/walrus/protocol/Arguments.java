@@ -33,7 +33,7 @@ final class Arguments {
         next();
         String name = words.name(names);
         if (name == null) {
-            throw new Refused(ErrorCode.BAD_TOPIC, "a name is " + TopicName.RULE + came());
+            throw new Refused(ErrorCode.BAD_TOPIC, "a name must be " + TopicName.RULE + came());
         }
         return name;
     }
@@ -58,8 +58,8 @@ final class Arguments {
     /** All that is left, byte for byte. */
     Buffer payload() {
         rest(
-                "the payload is missing; put one space after the topic, the payload is all that"
-                        + " follows and may be empty");
+                "the payload is missing; put one space after the topic, followed by the payload,"
+                        + " which may be empty");
         return words.slice();
     }
 
@@ -67,7 +67,7 @@ final class Arguments {
     List<Buffer> entries() {
         int count = integer();
         Range.count(count);
-        rest("entries are missing; put one space after the count");
+        rest("the entries are missing; put one space after the count");
         List<Buffer> entries = words.entries(count);
         if (entries == null) {
             throw badRequest(
@@ -82,7 +82,7 @@ final class Arguments {
         List<Buffer> entries = entries();
         if (entries.stream().anyMatch(entry -> !Receipt.isOne(entry))) {
             throw badRequest(
-                    "a receipt is the first %d bytes of an entry as TAKE returned it"
+                    "a receipt must be the first %d bytes of an entry returned by TAKE"
                             .formatted(Receipt.BYTES));
         }
         return entries.stream().map(Receipt::read).toList();
@@ -96,7 +96,7 @@ final class Arguments {
     boolean isForced() {
         next();
         if (!words.is("safe") && !words.is("force")) {
-            throw badRequest("how is safe or force" + came());
+            throw badRequest("how must be safe or force" + came());
         }
         return words.is("force");
     }
@@ -111,7 +111,7 @@ final class Arguments {
                 return rule;
             }
         }
-        throw badRequest(argument() + " is one of " + Range.READ_RULES + came());
+        throw badRequest(argument() + " must be one of " + Range.READ_RULES + came());
     }
 
     Optional<Retention> retention() {
@@ -120,7 +120,7 @@ final class Arguments {
             return Retention.parse(words.text());
         } catch (IllegalArgumentException refused) {
             throw badRequest(
-                    "retention is everything, as-cluster, or some of"
+                    "retention must be everything, as-cluster, or any of"
                             + " age=MILLIS,bytes=N,entries=N,unread"
                             + came());
         }
@@ -129,7 +129,7 @@ final class Arguments {
     /** For a verb that stands alone. */
     <C extends Command> C none(C command) {
         if (words.rest()) {
-            throw badRequest(verb + " takes no arguments; came: " + words.escaped());
+            throw badRequest(verb + " takes no arguments, got " + words.escaped());
         }
         return command;
     }
@@ -154,14 +154,14 @@ final class Arguments {
 
     private Refused notANumber(long max) {
         return badRequest(
-                "%s is a decimal number from 0 to %d%s".formatted(argument(), max, came()));
+                "%s must be a decimal number from 0 to %d%s".formatted(argument(), max, came()));
     }
 
     /** The last argument is all that is left, so superfluous ones are a part of it. */
     private String came() {
         boolean isLast = taken == verb.arguments().size();
-        return (isLast && words.hasSpace() ? ", and the last argument" : "")
-                + "; came: "
+        return (isLast && words.hasSpace() ? " and must be the last argument" : "")
+                + ", got "
                 + words.escaped();
     }
 

@@ -405,8 +405,7 @@ public sealed interface Command extends Request {
     record Auth(String token) implements Command {
         public Auth {
             if (token.isEmpty()) {
-                throw new IllegalArgumentException(
-                        "a token has at least one character; came: none");
+                throw new IllegalArgumentException("the token must not be empty");
             }
         }
 

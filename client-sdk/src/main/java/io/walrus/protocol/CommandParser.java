@@ -73,12 +73,12 @@ public final class CommandParser {
     }
 
     private static CommandRefused noCommand(Words words) {
-        String hint = "; commands are words in upper case such as PUT, GET, STATE, METRICS";
+        String hint = "; commands are upper-case words such as PUT, GET, STATE, METRICS";
         if (words.stop() - words.start() <= Verb.NAME_BYTES_MAX) {
             String upper = words.text().toUpperCase(Locale.ROOT);
             for (Verb verb : Verb.values()) {
                 if (verb.name().equals(upper)) {
-                    hint = "; commands are case-sensitive, write " + verb.usage();
+                    hint = "; commands are case-sensitive, so write " + verb.usage();
                 }
             }
         }

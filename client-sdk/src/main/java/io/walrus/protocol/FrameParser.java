@@ -60,9 +60,9 @@ public final class FrameParser {
     public static FrameParser ofRequests(int frameBytesMax) {
         if (frameBytesMax < 1 || frameBytesMax > FRAME_BYTES_MAX_CEILING) {
             throw new IllegalArgumentException(
-                    "the frame limit is 1 to "
+                    "the frame limit must be between 1 and "
                             + FRAME_BYTES_MAX_CEILING
-                            + " bytes; came: "
+                            + " bytes, got "
                             + frameBytesMax);
         }
         return new FrameParser(frameBytesMax, true);

@@ -13,16 +13,16 @@ public record FrameRefused(ErrorCode code, String message, long lengthBytes) imp
         if (lengthBytes == 0) {
             return new FrameRefused(
                     ErrorCode.EMPTY_FRAME,
-                    "a frame has 1 to "
+                    "a frame body must be 1 to "
                             + frameBytesMax
-                            + " bytes of body; came: length 0; the connection is closed",
+                            + " bytes, got length 0; the connection is closed",
                     lengthBytes);
         }
         return new FrameRefused(
                 ErrorCode.TOO_LARGE,
-                "a frame has 1 to "
+                "a frame body must be 1 to "
                         + frameBytesMax
-                        + " bytes of body; came: length "
+                        + " bytes, got length "
                         + lengthBytes
                         + "; send smaller entries or raise the limit; the connection is closed",
                 lengthBytes);
@@ -31,10 +31,10 @@ public record FrameRefused(ErrorCode code, String message, long lengthBytes) imp
     /** The message for a client that read such a length instead of a reply. */
     public static String insteadOfReply(long lengthBytes) {
         return lengthBytes == HTTP
-                ? "HTTP is spoken there; the client port of a node is wanted"
-                : "a reply of "
+                ? "the server replied with HTTP; connect to the node's client port instead"
+                : "the server announced a reply of "
                         + lengthBytes
-                        + " bytes was announced; is this the client port of a node?";
+                        + " bytes; is this the client port of a node?";
     }
 
     @Override

@@ -57,7 +57,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
             TopicName.check(deadLetters);
             if (deadLetters.equals(topic) || deadLetters.matches("__group\\.\\d+\\..+")) {
                 throw new IllegalArgumentException(
-                        "dead letters cannot go to the source topic or to the state of a group; came: "
+                        "the dead-letter topic must not be the source topic or a group's state topic, got "
                                 + deadLetters);
             }
         }
@@ -201,7 +201,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
         TopicName.check(group);
         if (group.length() > NAME_LENGTH_MAX) {
             throw new IllegalArgumentException(
-                    "the name of a group has up to %d characters; came: %d"
+                    "a group name must be at most %d characters, got %d"
                             .formatted(NAME_LENGTH_MAX, group.length()));
         }
     }

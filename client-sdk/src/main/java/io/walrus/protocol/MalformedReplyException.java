@@ -14,8 +14,8 @@ public final class MalformedReplyException extends RuntimeException {
                         + verb
                         + " should be "
                         + expected
-                        + " or ERR <code> <message>; came: "
+                        + " or ERR <code> <message>, got "
                         + came
-                        + "; is this a Walrus port, of this version?");
+                        + "; is this the client port of a compatible Walrus node?");
     }
 }

@@ -20,7 +20,7 @@ final class Range {
     private Range() {}
 
     static void segment(int segment) {
-        check(1 <= segment, "a segment is a number from 1", segment);
+        check(1 <= segment, "segment must be at least 1", segment);
     }
 
     static void segmentOrShared(int segment, long offset) {
@@ -28,88 +28,88 @@ final class Range {
     }
 
     static void segmentOrHeld(int segment, long offset) {
-        segmentOr("the first entry still there", segment, offset);
+        segmentOr("the first remaining entry", segment, offset);
     }
 
     private static void segmentOr(String zero, int segment, long offset) {
         offset(offset);
         if (segment < 1) {
-            check(segment == 0, "a segment is a number from 1, or 0 for " + zero, segment);
-            check(offset == 0, "the offset beside segment 0 (" + zero + ") is 0", offset);
+            check(segment == 0, "segment must be at least 1, or 0 for " + zero, segment);
+            check(offset == 0, "offset must be 0 if segment is 0 (" + zero + ")", offset);
         }
     }
 
     static void offset(long offset) {
-        check(0 <= offset, "an offset is a number from 0", offset);
+        check(0 <= offset, "offset must be at least 0", offset);
     }
 
     static void epochMillis(long epochMillis) {
-        check(0 <= epochMillis, "epochMillis is a number from 0", epochMillis);
+        check(0 <= epochMillis, "epochMillis must be at least 0", epochMillis);
     }
 
     static void producer(long producer) {
-        check(0 <= producer, "a producer is a number from 0", producer);
+        check(0 <= producer, "producer must be at least 0", producer);
     }
 
     /** The numbers of a whole batch behind it fit too. */
     static void sequence(long sequence) {
         check(
                 0 <= sequence && sequence <= SEQUENCE_MAX,
-                "a sequence is 0 to " + SEQUENCE_MAX,
+                "sequence must be between 0 and " + SEQUENCE_MAX,
                 sequence);
     }
 
     static void count(int count) {
         check(
                 1 <= count && count <= Command.BATCH_ENTRIES_MAX,
-                "a batch has 1 to " + Command.BATCH_ENTRIES_MAX + " entries",
+                "a batch must have 1 to " + Command.BATCH_ENTRIES_MAX + " entries",
                 count);
     }
 
     static void bytes(int maxBytes) {
         check(
                 1 <= maxBytes && maxBytes <= FrameParser.FRAME_BYTES_MAX_CEILING,
-                "maxBytes is 1 to " + FrameParser.FRAME_BYTES_MAX_CEILING,
+                "maxBytes must be between 1 and " + FrameParser.FRAME_BYTES_MAX_CEILING,
                 maxBytes);
     }
 
     static void timeout(int timeoutMillis) {
         check(
                 0 <= timeoutMillis && timeoutMillis <= TIMEOUT_MILLIS_MAX,
-                "timeoutMillis is 0 to " + TIMEOUT_MILLIS_MAX,
+                "timeoutMillis must be between 0 and " + TIMEOUT_MILLIS_MAX,
                 timeoutMillis);
     }
 
     static void hold(int holdMillis) {
         check(
                 1 <= holdMillis && holdMillis <= GroupCommand.HOLD_MILLIS_MAX,
-                "holdMillis is 1 to " + GroupCommand.HOLD_MILLIS_MAX,
+                "holdMillis must be between 1 and " + GroupCommand.HOLD_MILLIS_MAX,
                 holdMillis);
     }
 
     static void delay(int delayMillis) {
         check(
                 0 <= delayMillis && delayMillis <= GroupCommand.HOLD_MILLIS_MAX,
-                "delayMillis is 0 to " + GroupCommand.HOLD_MILLIS_MAX,
+                "delayMillis must be between 0 and " + GroupCommand.HOLD_MILLIS_MAX,
                 delayMillis);
     }
 
     static void deliveries(int maxDeliveries) {
         check(
                 0 <= maxDeliveries && maxDeliveries <= GroupCommand.DELIVERIES_MAX,
-                "maxDeliveries is 0 (no limit) to " + GroupCommand.DELIVERIES_MAX,
+                "maxDeliveries must be between 0 (no limit) and " + GroupCommand.DELIVERIES_MAX,
                 maxDeliveries);
     }
 
     static void replicas(int least, int replicas) {
         check(
                 least <= replicas && replicas <= REPLICAS_MAX,
-                "replicas is " + least + " to " + REPLICAS_MAX,
+                "replicas must be between " + least + " and " + REPLICAS_MAX,
                 replicas);
     }
 
     static void node(int node) {
-        check(1 <= node, "a node is a number from 1", node);
+        check(1 <= node, "node must be at least 1", node);
     }
 
     /** The rule in the word that servers of every version take. */
@@ -118,14 +118,15 @@ final class Range {
             return RELEASED_AT_MOST_ONCE;
         }
         if (!READ_RULES.contains(rule)) {
-            throw new IllegalArgumentException("rule is one of " + READ_RULES + "; came: " + rule);
+            throw new IllegalArgumentException(
+                    "rule must be one of " + READ_RULES + ", got " + rule);
         }
         return rule;
     }
 
     private static void check(boolean holds, String rule, long came) {
         if (!holds) {
-            throw new IllegalArgumentException(rule + "; came: " + came);
+            throw new IllegalArgumentException(rule + ", got " + came);
         }
     }
 }

@@ -32,8 +32,7 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
         Range.segment(segment);
         Range.offset(offset);
         if (deliveries < 1) {
-            throw new IllegalArgumentException(
-                    "deliveries is a number from 1; came: " + deliveries);
+            throw new IllegalArgumentException("deliveries must be at least 1, got " + deliveries);
         }
         why = why.length() > WHY_CHARS_MAX ? why.substring(0, WHY_CHARS_MAX) : why;
     }
@@ -93,7 +92,7 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
     public static Receipt of(Buffer taken) {
         if (!isOne(taken)) {
             throw new IllegalArgumentException(
-                    "an entry of TAKE begins with a receipt of %d bytes; came: %d bytes of something else"
+                    "an entry returned by TAKE must start with a %d-byte receipt, got %d bytes without one"
                             .formatted(BYTES, taken.length()));
         }
         return numbersOf(taken);

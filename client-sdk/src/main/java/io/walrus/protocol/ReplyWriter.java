@@ -53,7 +53,7 @@ public final class ReplyWriter {
             out.appendByte((byte) ' ').appendString(err.message());
         } else {
             throw new IllegalArgumentException(
-                    "a reply with a form on the wire was expected; came: " + reply);
+                    "expected a reply that has a wire format, got " + reply);
         }
     }
 

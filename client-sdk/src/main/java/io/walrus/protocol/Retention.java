@@ -25,7 +25,7 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
     public static final String AS_CLUSTER = "as-cluster";
 
     private static final String RULE =
-            "a rule is everything, or some of age=MILLIS,bytes=N,entries=N,unread";
+            "a retention rule must be everything, or any of age=MILLIS,bytes=N,entries=N,unread";
 
     private static final String KEEPS_ALL = "everything";
     private static final String UNREAD = "unread";
@@ -34,7 +34,7 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
     public Retention {
         if (ageMillis < 0 || bytes < 0 || entries < 0) {
             throw new IllegalArgumentException(
-                    "a limit is at least 1, or 0 for none; came: %d ms, %d bytes, %d entries"
+                    "a retention limit must be at least 1, or 0 for no limit, got %d ms, %d bytes, %d entries"
                             .formatted(ageMillis, bytes, entries));
         }
     }
@@ -72,7 +72,7 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
     }
 
     private static boolean refused(String word) {
-        throw new IllegalArgumentException(RULE + "; came: " + word);
+        throw new IllegalArgumentException(RULE + ", got " + word);
     }
 
     /** What {@link #parse} reads. */

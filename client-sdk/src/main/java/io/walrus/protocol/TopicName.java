@@ -9,7 +9,7 @@ public final class TopicName {
     /** The longest name, in characters, which are bytes. */
     public static final int LENGTH_MAX = 128;
 
-    static final String RULE = "1-128 of A-Z a-z 0-9 . _ - and not . or ..";
+    static final String RULE = "1-128 characters from A-Z a-z 0-9 . _ - (but not . or ..)";
 
     private TopicName() {}
 
@@ -20,9 +20,9 @@ public final class TopicName {
     public static String check(String name) {
         if (!isLegal(name)) {
             throw new IllegalArgumentException(
-                    "a name is "
+                    "a name must be "
                             + RULE
-                            + "; came: "
+                            + ", got "
                             + (name == null ? "null" : Escaped.text(name)));
         }
         return name;

@@ -31,12 +31,12 @@ public record HostPort(String host, int port) {
         Matcher scheme = SCHEME.matcher(text);
         if (scheme.matches()) {
             throw new IllegalArgumentException(
-                    "it stands without " + scheme.group(1) + ", as " + scheme.group(2));
+                    "leave out " + scheme.group(1) + " and write " + scheme.group(2));
         }
         Matcher bracketed = BRACKETED.matcher(text);
         if (bracketed.matches()) {
             if (!isV6(bracketed.group(1)) && !NAME.matcher(bracketed.group(1)).matches()) {
-                throw new IllegalArgumentException("an IPv6 address stands in such brackets");
+                throw new IllegalArgumentException("the brackets must contain an IPv6 address");
             }
             String digits = bracketed.group(2);
             return new HostPort(bracketed.group(1), digits == null ? 0 : port(digits));
@@ -48,7 +48,9 @@ public record HostPort(String host, int port) {
         String host = colon < 0 ? text : text.substring(0, colon);
         if (!isV6(host) && !NAME.matcher(host).matches()) {
             throw new IllegalArgumentException(
-                    host.isEmpty() ? "the host is missing" : "the host is no name and no address");
+                    host.isEmpty()
+                            ? "the host is missing"
+                            : "the host is not a valid name or IP address");
         }
         return new HostPort(host, colon < 0 ? 0 : port(text.substring(colon + 1)));
     }
@@ -67,7 +69,7 @@ public record HostPort(String host, int port) {
         if (parsed.port == 0) {
             throw new IllegalArgumentException(
                     isV6(parsed.host)
-                            ? "the port is missing, as in " + text(parsed.host, 6000)
+                            ? "the port is missing; for example, write " + text(parsed.host, 6000)
                             : "the port is missing");
         }
         return parsed;
@@ -98,7 +100,7 @@ public record HostPort(String host, int port) {
     private static int port(String digits) {
         int port = digits.matches("[0-9]{1,5}") ? Integer.parseInt(digits) : 0;
         if (port < 1 || PORT_MAX < port) {
-            throw new IllegalArgumentException("the port is no number from 1 to " + PORT_MAX);
+            throw new IllegalArgumentException("the port must be a number from 1 to " + PORT_MAX);
         }
         return port;
     }

@@ -14,24 +14,23 @@ import java.util.Map;
 public final class JsonText {
 
     private static final String ESCAPE =
-            "a backslash in a text is written twice (\\\\), and in a path / does as well";
+            "a backslash in a string must be doubled (\\\\); in a path, you can use / instead";
 
     private static final String VALUE =
-            "a value is expected here: a \"text\", a number, true, false, a [list] or an {object}";
+            "expected a value: a \"string\", a number, true, false, a [list] or an {object}";
 
     /** What the library's message says, and what it means; the first that fits counts. */
     private static final Map<String, String> MEANINGS = new LinkedHashMap<>();
 
     static {
-        MEANINGS.put("double-quote to start", "a name is expected here, in \"double quotes\"");
-        MEANINGS.put(
-                "comma to separate", "a comma is expected between this and what stands before it");
-        MEANINGS.put("colon to separate", "a colon is expected between a name and its value");
+        MEANINGS.put("double-quote to start", "expected a key in \"double quotes\"");
+        MEANINGS.put("comma to separate", "expected a comma before this element");
+        MEANINGS.put("colon to separate", "expected a colon between the key and its value");
         MEANINGS.put("character escape", ESCAPE);
         MEANINGS.put("hex-digit", ESCAPE);
-        MEANINGS.put("end-of-input", "the text ends before all of \", ] and } are closed");
-        MEANINGS.put("Illegal unquoted", "the \" that closes the text is missing in this line");
-        MEANINGS.put("close marker", "this bracket closes none, or one of the other kind");
+        MEANINGS.put("end-of-input", "unexpected end of input; a closing \", ] or } is missing");
+        MEANINGS.put("Illegal unquoted", "the string on this line has no closing \"");
+        MEANINGS.put("close marker", "this bracket has no matching opening bracket");
         MEANINGS.put("expecting", VALUE);
         MEANINGS.put("valid value", VALUE);
         MEANINGS.put("Non-standard token", VALUE);
@@ -59,7 +58,7 @@ public final class JsonText {
                         .filter(known -> said.contains(known.getKey()))
                         .map(Map.Entry::getValue)
                         .findFirst()
-                        .orElse("this is no JSON");
+                        .orElse("this is not valid JSON");
         return "line %d, column %d: %s"
                 .formatted(
                         failure.getLocation().getLineNr(),

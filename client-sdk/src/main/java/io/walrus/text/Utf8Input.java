@@ -105,9 +105,9 @@ public final class Utf8Input extends InputStream {
             return reader.read(chars, carried, chars.length - carried);
         } catch (CharacterCodingException malformed) {
             throw new IOException(
-                    "it is not all "
+                    "the input is not valid "
                             + charset
-                            + ", which its first bytes or --encoding say it is; save it as UTF-8",
+                            + ", the encoding given by its byte-order mark or --encoding; save it as UTF-8",
                     malformed);
         }
     }

@@ -355,7 +355,9 @@ class CommandsTest {
         CliRun run = run("put", "t", "x", "--timeout", "150ms");
 
         assertThat(run.exitCode()).isEqualTo(3);
-        assertThat(run.err()).contains("no reply in time").contains("may have happened");
+        assertThat(run.err())
+                .contains("timed out waiting for a reply")
+                .contains("may have happened");
     }
 
     @Test

@@ -95,7 +95,7 @@ class FastPathCallTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(run.err())
-                .contains("HTTP is spoken there; the client port of a node is wanted")
+                .contains("the server replied with HTTP; connect to the node's client port")
                 .doesNotContain("bytes")
                 .doesNotContain("send it again");
     }

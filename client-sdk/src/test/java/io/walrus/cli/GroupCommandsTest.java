@@ -149,7 +149,7 @@ class GroupCommandsTest extends CliAtServer {
         assertThat(run("group", "delete", "t", "g", "--yes").exitCode()).isZero();
         CliRun wrong = run("group", "take", "t", "a b");
         assertThat(wrong.exitCode()).isEqualTo(2);
-        assertThat(wrong.err()).contains("GROUP: a name is");
+        assertThat(wrong.err()).contains("GROUP: a name must be");
         assertThat(run("group", "take", "t", "g", "-n", "0").err()).contains("1 to 2000 entries");
     }
 

@@ -71,7 +71,7 @@ class ReplicasCommandsTest extends CliAtServer {
     void numberOutOfRangeIsAUsageErrorBeforeAnythingIsSent() {
         assertThat(run("cluster", "replicas", "0").exitCode()).isEqualTo(2);
         assertThat(run("topic", "replicas", "t", "8").errLines().get(0))
-                .isEqualTo("walrus: replicas is 0 to 7; came: 8");
+                .isEqualTo("walrus: replicas must be between 0 and 7, got 8");
         assertThat(run("topic", "create", "t", "--replicas", "many").errLines().get(0))
                 .isEqualTo("walrus: replicas is a number; came: many");
         assertThat(server.received()).isEmpty();

@@ -134,7 +134,7 @@ class TopicImportTest extends CliAtServer {
                 "{\"text\":\"\\ud800\"} | the lone surrogate \\ud800",
                 "{\"text\":\"a\"} {} | after the closing }, found \"{}\"",
                 "{\"text\":\"a | the line ends in or after the field \"text\"",
-                "{\"text\":\"a\" \"time\":1} | after the field \"text\" at column 13: a comma is expected",
+                "{\"text\":\"a\" \"time\":1} | after the field \"text\" at column 13: expected a comma",
             })
     void aWrongLineIsToldInWords(String line, String words) throws IOException {
         Files.writeString(file, line + "\n");

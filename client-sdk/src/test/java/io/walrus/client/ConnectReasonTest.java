@@ -29,7 +29,7 @@ class ConnectReasonTest {
                         "Failed to create SSL connection", new SSLException("wrapped", handshake));
 
         assertThat(ConnectReason.of(failed))
-                .isEqualTo("no TLS connection: No name matching 10.0.0.1 found");
+                .isEqualTo("the TLS handshake failed: No name matching 10.0.0.1 found");
         assertThat(ConnectReason.advice(failed)).contains("trusted").doesNotContain("running");
     }
 
@@ -38,7 +38,7 @@ class ConnectReasonTest {
         var failed = new SSLHandshakeException("Failed to create SSL connection");
         failed.initCause(new CertificateException("no valid path"));
 
-        assertThat(ConnectReason.of(failed)).isEqualTo("no TLS connection: no valid path");
+        assertThat(ConnectReason.of(failed)).isEqualTo("the TLS handshake failed: no valid path");
     }
 
     @Test
@@ -47,7 +47,7 @@ class ConnectReasonTest {
         failed.initCause(new SSLException("not an SSL/TLS record: 8e00"));
 
         assertThat(ConnectReason.of(failed))
-                .isEqualTo("no TLS connection: the server answers without TLS");
+                .isEqualTo("the TLS handshake failed: the server does not use TLS");
     }
 
     @Test
@@ -58,7 +58,8 @@ class ConnectReasonTest {
 
         assertThat(ConnectReason.of(unknown)).isEqualTo("unknown host");
         assertThat(ConnectReason.advice(unknown))
-                .isEqualTo("; is the name spelled right, and does DNS or /etc/hosts know it here?");
+                .isEqualTo(
+                        "; check the spelling, and that DNS or /etc/hosts resolves it on this machine");
     }
 
     @Test
@@ -71,7 +72,7 @@ class ConnectReasonTest {
     @Test
     void eachOfSeveralAddressesHasItsReasonAndOneThatTheyShareIsSaidOnce() {
         var failures = new ConnectFailures();
-        assertThat(failures).hasToString("no answer yet; is a node running there?");
+        assertThat(failures).hasToString("no response yet; is a node running there?");
 
         failures.refused("a:1", new ConnectException("Connection refused"));
         failures.refused("b:2", new ConnectException("Connection refused"));

@@ -251,7 +251,8 @@ class StoredOnceTest {
         assertThat(failure.kind()).isEqualTo(Kind.TIMED_OUT);
         assertThat(failure.mayHaveHappened()).isTrue();
         assertThat(failure.mayRetry()).isFalse();
-        assertThat(failure).hasMessageStartingWith("PUT t (1 bytes): no definite answer");
+        assertThat(failure)
+                .hasMessageStartingWith("PUT t (1 bytes): timed out without a definite reply");
     }
 
     @Test

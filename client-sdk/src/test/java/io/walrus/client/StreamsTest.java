@@ -348,7 +348,7 @@ class StreamsTest {
                         catchThrowableOfType(
                                 IllegalStateException.class,
                                 () -> await(writer.write(Buffer.buffer("x")))))
-                .hasMessageContaining("was ended");
+                .hasMessageContaining("has been ended");
     }
 
     @Test

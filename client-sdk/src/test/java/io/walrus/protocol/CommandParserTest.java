@@ -107,7 +107,7 @@ class CommandParserTest {
             })
     void illegalNameIsRefused(String body) {
         assertThat(refused(body).code()).isEqualTo(ErrorCode.BAD_TOPIC);
-        assertThat(refused(body).message()).contains("1-128").contains("came: '");
+        assertThat(refused(body).message()).contains("1-128").contains("got '");
     }
 
     @Test
@@ -174,9 +174,9 @@ class CommandParserTest {
     @Test
     void superfluousArgumentsAreNamed() {
         assertThat(refused("METRICS now").message())
-                .startsWith("METRICS takes no arguments; came: 'now'");
-        assertThat(refused("STATE t now").message()).contains("the last argument; came: 't now'");
-        assertThat(refused("FETCH t 1 2 3").message()).contains("the last argument; came: '2 3'");
+                .startsWith("METRICS takes no arguments, got 'now'");
+        assertThat(refused("STATE t now").message()).contains("the last argument, got 't now'");
+        assertThat(refused("FETCH t 1 2 3").message()).contains("the last argument, got '2 3'");
         assertThat(refused("FETCH t 1 x").message()).doesNotContain("last argument");
     }
 

@@ -216,7 +216,7 @@ class FrameParserTest {
 
     @Test
     void limitOutsideItsRangeIsRefused() {
-        assertThatThrownBy(() -> FrameParser.ofRequests(0)).hasMessageContaining("came: 0");
+        assertThatThrownBy(() -> FrameParser.ofRequests(0)).hasMessageContaining("got 0");
         assertThatThrownBy(() -> FrameParser.ofRequests(FrameParser.FRAME_BYTES_MAX_CEILING + 1))
                 .isInstanceOf(IllegalArgumentException.class);
     }

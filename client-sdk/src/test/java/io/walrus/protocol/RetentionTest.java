@@ -47,6 +47,6 @@ class RetentionTest {
     void anythingElseIsRefused(String word) {
         assertThatThrownBy(() -> Retention.parse(word))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageEndingWith("; came: " + word);
+                .hasMessageEndingWith(", got " + word);
     }
 }

@@ -9,14 +9,14 @@ class TopicNameTest {
     @Test
     void aNameThatIsTooLongIsReportedWithItsLength() {
         assertThatThrownBy(() -> TopicName.check("a".repeat(129)))
-                .hasMessageEndingWith("came: '" + "a".repeat(40) + "'... (129 characters)");
+                .hasMessageEndingWith("got '" + "a".repeat(40) + "'... (129 characters)");
     }
 
     @Test
     void lettersOfAnyLanguageAreShownAndWhatMovesACursorIsNot() {
         assertThatThrownBy(() -> TopicName.check("gr\u00f6\u00dfe"))
-                .hasMessageEndingWith("came: 'gr\u00f6\u00dfe'");
+                .hasMessageEndingWith("got 'gr\u00f6\u00dfe'");
         assertThatThrownBy(() -> TopicName.check("a\u001b[2J\u202e b'"))
-                .hasMessageEndingWith("came: 'a\\x1b[2J\\xe2\\x80\\xae b\\x27'");
+                .hasMessageEndingWith("got 'a\\x1b[2J\\xe2\\x80\\xae b\\x27'");
     }
 }

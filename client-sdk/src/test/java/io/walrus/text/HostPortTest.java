@@ -32,17 +32,17 @@ class HostPortTest {
 
     @ParameterizedTest
     @CsvSource({
-        "http://127.0.0.1:8080, 'it stands without http://, as 127.0.0.1:8080'",
-        "https://[::1]:8080/index.html, 'it stands without https://, as [::1]:8080'",
-        "host:, the port is no number from 1 to 65535",
-        "host:0, the port is no number from 1 to 65535",
-        "host:65536, the port is no number from 1 to 65535",
-        "host:80/, the port is no number from 1 to 65535",
+        "http://127.0.0.1:8080, 'leave out http:// and write 127.0.0.1:8080'",
+        "https://[::1]:8080/index.html, 'leave out https:// and write [::1]:8080'",
+        "host:, the port must be a number from 1 to 65535",
+        "host:0, the port must be a number from 1 to 65535",
+        "host:65536, the port must be a number from 1 to 65535",
+        "host:80/, the port must be a number from 1 to 65535",
         ":8080, the host is missing",
-        "a b:80, the host is no name and no address",
-        "'a:1,b:2', the host is no name and no address",
-        "1:2:3, the host is no name and no address",
-        "[zz::1], an IPv6 address stands in such brackets",
+        "a b:80, the host is not a valid name or IP address",
+        "'a:1,b:2', the host is not a valid name or IP address",
+        "1:2:3, the host is not a valid name or IP address",
+        "[zz::1], the brackets must contain an IPv6 address",
         "'', the host is missing"
     })
     void invalidAddressIsRefusedWithTheReason(String text, String reason) {
@@ -56,7 +56,7 @@ class HostPortTest {
         assertThat(HostPort.parseWithPort("::1:6000")).isEqualTo(new HostPort("::1", 6000));
         assertThat(HostPort.parseWithPort("[::1]:6000")).isEqualTo(new HostPort("::1", 6000));
         assertThatThrownBy(() -> HostPort.parseWithPort("[::1]"))
-                .hasMessage("the port is missing, as in [::1]:6000");
+                .hasMessage("the port is missing; for example, write [::1]:6000");
         assertThatThrownBy(() -> HostPort.parseWithPort("host")).hasMessage("the port is missing");
     }
 

@@ -51,7 +51,7 @@ class Utf8InputTest {
 
         assertThatThrownBy(() -> read(cut))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("not all UTF-16LE");
+                .hasMessageContaining("not valid UTF-16LE");
     }
 
     @Test

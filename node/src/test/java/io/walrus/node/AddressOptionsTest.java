@@ -57,8 +57,8 @@ class AddressOptionsTest {
                                 + " got '127.0.0.1:8080'");
         assertThatThrownBy(() -> with(draft -> draft.join = List.of("http://db-1:6000")))
                 .hasMessage(
-                        "join: expected host:port, got 'http://db-1:6000'; it stands without http://,"
-                                + " as db-1:6000");
+                        "join: expected host:port, got 'http://db-1:6000'; leave out http:// and write"
+                                + " db-1:6000");
     }
 
     private static NodeOptions with(Consumer<NodeOptions.Draft> change) {

@@ -86,7 +86,7 @@ class TlsTest {
             assertThatThrownBy(
                             () -> NodeFixture.await(client(port, new NetClientOptions()).topics()))
                     .isInstanceOf(WalrusClientException.class)
-                    .hasMessageContaining("answered nothing; does it speak TLS?");
+                    .hasMessageContaining("without replying; does it require TLS?");
         }
     }
 

@@ -59,14 +59,14 @@ class ConfigurationTest {
                     "clientport": 1            | no option is named 'clientport'; did you mean 'clientPort'?
                     "client-port": 1           | did you mean 'clientPort'?
                     "tokens": "x"              | did you mean 'tokensFile'?
-                    clientPort: 1              | column 1: a name is expected here, in "double quotes"
-                    "clientPort" 1             | a colon is expected between a name and its value
-                    "clientPort": yes          | a value is expected here
-                    "clientPort": NaN          | a value is expected here
-                    "clientPort": 1 "nodeId":2 | a comma is expected between this and what stands before it
-                    "dataDir": "C:\\walrus"    | a backslash in a text is written twice
+                    clientPort: 1              | column 1: expected a key in "double quotes"
+                    "clientPort" 1             | expected a colon between the key and its value
+                    "clientPort": yes          | expected a value
+                    "clientPort": NaN          | expected a value
+                    "clientPort": 1 "nodeId":2 | expected a comma before this element
+                    "dataDir": "C:\\walrus"    | a backslash in a string must be doubled
                     "dataDir": "C:\\temp"      | 'dataDir' has a tab or a line end in it; a backslash in a path is written twice
-                    "dataDir": "data           | the " that closes the text is missing
+                    "dataDir": "data           | the string on this line has no closing
                     "clientPort": "many"       | expected a whole number up to 2147483647 for 'clientPort'
                     "clientPort": 80.5         | expected a whole number up to 2147483647 for 'clientPort'
                     "clientPort": 99999999999  | expected a whole number up to 2147483647 for 'clientPort'

@@ -182,7 +182,7 @@ class PeerLinksTest {
         Future<ForwardedAppend> refused = links.append(peer, SEGMENT, bytes("b"), false);
         assertThat(refused.succeeded()).isTrue();
         assertThat(refused.result().remaining()).isEqualTo(1);
-        assertThat(refused.result().why()).contains("wait for an answer already");
+        assertThat(refused.result().why()).contains("are already pending");
         assertThat(taken.stream().filter(Future::isComplete).count()).isZero();
 
         org.awaitility.Awaitility.await().until(() -> seen.size() >= taken.size());
