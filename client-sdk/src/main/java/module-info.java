@@ -1,13 +1,13 @@
 /**
- * The wire protocol, the reactive client and the command line of Walrus.
+ * The Walrus client for Vert.x, with the wire protocol and the command line.
  *
- * <p>The command line's libraries are optional: a program that only uses the client does without
- * them.
+ * <p>Start with {@link io.walrus.client.WalrusClient}. The libraries that the command line needs
+ * are optional, so an application that uses only the client can leave them out.
  */
 module io.walrus.client {
     requires transitive io.vertx.core;
-    // Vert.x reads JSON by it, but only asks for it softly; STATE and METRICS are JSON, and so are
-    // settings.
+    // Vert.x needs Jackson for JSON but declares it as optional. Replies such as STATE and METRICS
+    // are JSON, and so are options.
     requires transitive com.fasterxml.jackson.core;
     requires static transitive info.picocli;
     requires static HdrHistogram;

@@ -12,13 +12,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
 /**
- * A {@link WalrusClient} for plain threads, virtual ones and worker verticles: every call waits for
- * its answer.
+ * A blocking view of a {@link WalrusClient}, for platform threads, virtual threads and worker
+ * verticles.
  *
- * <p>A call waits as long as the client's request time-out at most, and throws the {@link
- * WalrusClientException} with which the future would have failed. An interrupt ends the waiting and
- * not the request. On an event loop every call is refused with an {@link IllegalStateException}
- * before anything is sent, because the answer could never come. Closing the client is the client's.
+ * <p>Each method blocks until the reply arrives or the request times out, and throws the {@link
+ * WalrusClientException} that would have failed the future. Interrupting the thread ends the wait,
+ * but does not cancel the request.
+ *
+ * <p>On an event loop, where blocking could keep the reply from ever arriving, each method throws
+ * an {@link IllegalStateException} before it sends anything. To release the connection, close the
+ * underlying {@link #client()}.
  */
 public final class BlockingClient {
 
@@ -28,82 +31,87 @@ public final class BlockingClient {
         this.client = client;
     }
 
-    /** The client that does not wait. */
+    /** Returns the underlying asynchronous client. */
     public WalrusClient client() {
         return client;
     }
 
-    /** See {@link WalrusClient#register}. */
+    /** Creates a topic if it does not exist. See {@link WalrusClient#register}. */
     public void register(String topic) {
         await(() -> client.register(topic));
     }
 
-    /** See {@link WalrusClient#put}. */
+    /** Appends an entry. See {@link WalrusClient#put}. */
     public void put(String topic, Buffer payload) {
         await(() -> client.put(topic, payload));
     }
 
-    /** See {@link WalrusClient#append}. */
+    /** Appends an entry and returns its place. See {@link WalrusClient#append}. */
     public Place append(String topic, Buffer payload) {
         return await(() -> client.append(topic, payload));
     }
 
-    /** See {@link WalrusClient#appendBatch}. */
+    /**
+     * Appends entries atomically and returns the first place. See {@link WalrusClient#appendBatch}.
+     */
     public Place appendBatch(String topic, List<Buffer> payloads) {
         return await(() -> client.appendBatch(topic, payloads));
     }
 
-    /** See {@link WalrusClient#get}. */
+    /** Consumes the entry at the shared cursor. See {@link WalrusClient#get}. */
     public Optional<Buffer> get(String topic) {
         return await(() -> client.get(topic));
     }
 
-    /** See {@link WalrusClient#getBatch}. */
+    /** Consumes several entries from the shared cursor. See {@link WalrusClient#getBatch}. */
     public List<Buffer> getBatch(String topic, int entriesMax, int bytesMax) {
         return await(() -> client.getBatch(topic, entriesMax, bytesMax));
     }
 
-    /** See {@link WalrusClient#read}. */
+    /** Reads entries without moving any cursor. See {@link WalrusClient#read}. */
     public EntryBatch read(String topic, Place from, int bytesMax) {
         return await(() -> client.read(topic, from, bytesMax));
     }
 
-    /** See {@link WalrusClient#waitFor}; the time to wait comes on top of the request time-out. */
+    /**
+     * Waits for an entry at a place. The call can block for {@code timeoutMillis} plus the request
+     * timeout. See {@link WalrusClient#waitFor}.
+     */
     public boolean waitFor(String topic, Place place, int timeoutMillis) {
         return await(() -> client.waitFor(topic, place, timeoutMillis));
     }
 
-    /** See {@link WalrusClient#placeAt}. */
+    /** Returns the first place at or after a time. See {@link WalrusClient#placeAt}. */
     public Place placeAt(String topic, Instant time) {
         return await(() -> client.placeAt(topic, time));
     }
 
-    /** See {@link WalrusClient#end}. */
+    /** Returns the current end of the topic. See {@link WalrusClient#end}. */
     public Place end(String topic) {
         return await(() -> client.end(topic));
     }
 
-    /** See {@link WalrusClient#cursor}. */
+    /** Returns the place of a named cursor. See {@link WalrusClient#cursor}. */
     public Place cursor(String topic, String name) {
         return await(() -> client.cursor(topic, name));
     }
 
-    /** See {@link WalrusClient#commit}. */
+    /** Moves a named cursor forward. See {@link WalrusClient#commit}. */
     public void commit(String topic, String name, Place next) {
         await(() -> client.commit(topic, name, next));
     }
 
-    /** See {@link WalrusClient#seek}. */
+    /** Moves a named cursor forward or backward. See {@link WalrusClient#seek}. */
     public void seek(String topic, String name, Place from, Place to) {
         await(() -> client.seek(topic, name, from, to));
     }
 
-    /** See {@link WalrusClient#topics}. */
+    /** Returns the names of all topics. See {@link WalrusClient#topics}. */
     public List<String> topics() {
         return await(() -> client.topics());
     }
 
-    /** See {@link WalrusClient#delete}. */
+    /** Deletes a topic permanently. See {@link WalrusClient#delete}. */
     public void delete(String topic) {
         await(() -> client.delete(topic));
     }

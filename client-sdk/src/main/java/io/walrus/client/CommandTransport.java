@@ -7,38 +7,38 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /**
- * Carries commands from a client to a server: a TCP connection, or a node in the same process.
+ * Carries commands from a client to a server, either over TCP or to a node in the same process.
  *
- * <p>Called from any thread. Commands of one calling thread are carried out in the order of the
- * calls.
+ * <p>Implementations must accept calls from any thread, and must execute the commands from one
+ * thread in the order of the calls.
  */
 public interface CommandTransport {
 
     /**
-     * Sends one command.
+     * Sends a command. The caller must not modify its payload buffers until the future completes.
      *
-     * <p>Completes with the reply, a {@link Reply.Err} included, on any thread; fails with a {@link
-     * WalrusClientException} when there is no reply. Payload buffers belong to the transport until
-     * then.
+     * @return a future that completes on any thread with the reply, which may be a {@link
+     *     Reply.Err}. It fails with a {@link WalrusClientException} if there is no reply.
      */
     Future<Reply> send(Command command);
 
     /**
-     * Sends a command whose reply may take long by design, so that no other reply waits behind it;
-     * else like {@link #send}. Closing does not wait for it.
+     * Sends a WAIT like {@link #send}, but so that it does not delay the replies to other commands.
+     * {@link #close} does not wait for it. The default implementation just calls {@link #send}.
      */
     default Future<Reply> sendApart(Command.Wait command) {
         return send(command);
     }
 
-    /** Likewise for workers that wait for entries of a group. */
+    /** Sends a TAKE that waits for entries, in the same way as {@link #sendApart(Command.Wait)}. */
     default Future<Reply> sendApart(GroupCommand.Take command) {
         return send(command);
     }
 
     /**
-     * Sends a WAIT apart and the READ of the same place; completes with the READ's reply, or with
-     * the WAIT's error.
+     * Sends a WAIT that does not delay other commands, followed by a READ of the same place.
+     *
+     * @return a future with the reply to the READ, or with the error reply to the WAIT
      */
     default Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
         return sendApart(wait)
@@ -50,8 +50,9 @@ public interface CommandTransport {
     }
 
     /**
-     * Sends a WAIT or TAKE that names its topic by id. The default waits through one of the other
-     * methods, without the ids, so it does not notice a deletion during the wait.
+     * Sends a WAIT or TAKE that identifies its topic by id. The default implementation waits
+     * through one of the other overloads, without the ids, so it does not detect a deletion during
+     * the wait.
      */
     default Future<Reply> sendApart(PinnedCommand command) {
         if (command.request() instanceof GroupCommand.Take take) {
@@ -66,7 +67,10 @@ public interface CommandTransport {
         return command.request() instanceof Command.Wait wait ? sendApart(wait) : send(command);
     }
 
-    /** Sends a WAIT apart and the READ of the same place, both naming their topic by id. */
+    /**
+     * Sends a WAIT and a READ like {@link #sendApart(Command.Wait, Command.Read)}, but both
+     * identify their topic by id.
+     */
     default Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return sendApart(wait)
                 .compose(
@@ -77,8 +81,8 @@ public interface CommandTransport {
     }
 
     /**
-     * Closes the transport: accepts nothing more, lets what it accepted finish, frees what it
-     * holds.
+     * Closes the transport. It rejects new commands, lets accepted ones finish, and then releases
+     * its resources.
      */
     Future<Void> close();
 }

@@ -5,20 +5,23 @@ import io.vertx.core.json.JsonObject;
 import java.util.Optional;
 
 /**
- * An entry that a group gave up, as it stands in the topic of dead letters: one line of JSON, a
- * line feed, and the payload byte for byte.
+ * An entry that reached a group's delivery limit, as it is stored in the dead-letter topic. The
+ * format is one line of JSON, a line feed, and the original payload.
  *
  * <pre>
  * {"topic":"orders","topicId":12,"group":"billing","groupId":13,"segment":1,"offset":17,"deliveries":5,"why":"card refused"}
  * </pre>
  *
- * @param topic where it came from
- * @param topicId tells this topic from a later one of the same name
- * @param group the group whose workers could not finish it
- * @param groupId tells this group from a later one of the same name; 0 if the letter has none
- * @param segment with {@code offset} its place in the topic
- * @param deliveries how often it was delivered
- * @param why what the last worker said, or that its time was up
+ * @param topic the name of the source topic
+ * @param topicId the id of the source topic, which distinguishes it from a later topic with the
+ *     same name
+ * @param group the name of the group whose workers could not process the entry
+ * @param groupId the id of that group, or 0 if the letter does not record it
+ * @param segment the entry's segment in the source topic
+ * @param offset the entry's offset in that segment
+ * @param deliveries the number of times the entry was delivered
+ * @param why the reason that the last worker gave, or a note that its hold expired
+ * @param payload the original payload
  */
 public record DeadLetter(
         String topic,
@@ -31,7 +34,7 @@ public record DeadLetter(
         String why,
         Buffer payload) {
 
-    /** The entry for the topic of dead letters. */
+    /** Encodes this dead letter as an entry for the dead-letter topic. */
     public Buffer write() {
         var head =
                 new JsonObject()
@@ -46,7 +49,7 @@ public record DeadLetter(
         return new HeadLine(head, payload).write();
     }
 
-    /** Empty if the entry is no dead letter. */
+    /** Decodes a dead letter, or returns an empty result if the entry does not have this format. */
     public static Optional<DeadLetter> read(Buffer entry) {
         return HeadLine.of(entry).flatMap(DeadLetter::of);
     }

@@ -3,13 +3,13 @@ package io.walrus.client;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * One entry and its place.
+ * An entry of a topic, together with its place.
  *
- * @param segment the number of its segment, from 1
- * @param offset its offset within the segment, 0-based
- * @param nextOffset where to read on in the same segment
- * @param payload its bytes, not to be written to; may be a view of a larger buffer, which it keeps
- *     alive
+ * @param segment the number of the entry's segment, starting at 1
+ * @param offset the entry's offset in the segment, starting at 0
+ * @param nextOffset the offset at which to continue reading in the same segment
+ * @param payload the entry's bytes, which must not be modified. The buffer may be a slice of a
+ *     larger one, which stays in memory for as long as the slice is referenced.
  */
 public record Entry(int segment, long offset, long nextOffset, Buffer payload) {
 

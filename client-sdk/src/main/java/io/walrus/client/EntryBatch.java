@@ -3,15 +3,15 @@ package io.walrus.client;
 import java.util.List;
 
 /**
- * What one read brought.
+ * The result of a read.
  *
- * @param entries in order, from the place that was asked for; may be empty
- * @param next where to read on: behind the last entry, or in the next segment if this one has no
- *     more; the place that was asked for if there is nothing yet
+ * @param entries the entries in order, starting at the requested place; may be empty
+ * @param next the place at which to continue reading. It follows the last entry, or is in the next
+ *     segment if this one has ended. If there are no new entries yet, it is the requested place.
  */
 public record EntryBatch(List<Entry> entries, Place next) {
 
-    /** Copies the list. */
+    /** Creates a batch with an unmodifiable copy of the list. */
     public EntryBatch {
         entries = List.copyOf(entries);
     }

@@ -11,15 +11,16 @@ import java.util.stream.Collector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of entries taken from a group, which takes no more than there is demand for.
+ * A stream of entries taken from a group. It takes only as many entries as there is demand for.
  *
- * <p>The stream extends the hold on each entry until the handler returns, even while it is paused
- * or the handler blocks. After that, the application must call {@link TopicGroup#acknowledge},
- * {@link TopicGroup#giveBack} or {@link TopicGroup#extend} before the hold expires.
+ * <p>The stream extends the hold on each entry until the handler returns, even while the stream is
+ * paused or the handler blocks. After that, the application must call {@link
+ * TopicGroup#acknowledge}, {@link TopicGroup#giveBack} or {@link TopicGroup#extend} before the hold
+ * expires.
  *
  * <p>Transient failures are retried without limit. Any other failure, such as a missing group, ends
- * the stream. So does a handler that throws, and its entry is given back as failed. When the stream
- * ends, it gives back the entries that the handler has not seen.
+ * the stream. The stream also ends if the handler throws, and that entry is given back as failed.
+ * When the stream ends, it gives back the entries that the handler has not seen.
  *
  * <p>Handlers run on the context that created the stream, and every method may be called from any
  * thread. Closing the client or undeploying the verticle that created the stream ends it with a

@@ -4,7 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 
-/** How many entries a worker has at a time, and when they come again. */
+/** Options for a {@link GroupWorker}: its concurrency, and when entries are redelivered. */
 public final class GroupWorkerOptions {
 
     private int concurrency = 10;
@@ -12,10 +12,12 @@ public final class GroupWorkerOptions {
     private int delayMillis = 1_000;
     private int delayMillisMax;
 
-    /** The defaults: 10 entries at a time, and what fails comes again after a second. */
+    /**
+     * Creates the default options: 10 entries in flight, and redelivery 1 second after a failure.
+     */
     public GroupWorkerOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public GroupWorkerOptions(GroupWorkerOptions other) {
         concurrency = other.concurrency;
         holdMillis = other.holdMillis;
@@ -37,12 +39,15 @@ public final class GroupWorkerOptions {
         return OptionsFormat.WORKER.write(this);
     }
 
-    /** How many entries the handler has at a time, 1 to 2,000. Default 10. */
+    /** Returns the maximum number of entries in flight. The default is 10. */
     public int getConcurrency() {
         return concurrency;
     }
 
-    /** See {@link #getConcurrency()}; 1: one after the other. */
+    /**
+     * Sets the maximum number of entries in flight, from 1 to 2,000. With 1, entries are handled
+     * one at a time.
+     */
     public GroupWorkerOptions setConcurrency(int concurrency) {
         if (concurrency < 1 || concurrency > Command.BATCH_ENTRIES_MAX) {
             throw new IllegalArgumentException(
@@ -53,40 +58,49 @@ public final class GroupWorkerOptions {
     }
 
     /**
-     * How long after the death of this process its entries go to another one. A handler may take
-     * longer: its entry is kept while the process lives. Default 30 s.
+     * Returns the hold time in milliseconds. If this process dies, its entries go to another worker
+     * after at most this time. A handler may take longer, because the worker keeps extending the
+     * hold. The default is 30,000.
      */
     public int getHoldMillis() {
         return holdMillis;
     }
 
-    /** See {@link #getHoldMillis()}; 1 ms to 12 hours. */
+    /** Sets the {@linkplain #getHoldMillis() hold time}, from 1 millisecond to 12 hours. */
     public GroupWorkerOptions setHoldMillis(int holdMillis) {
         this.holdMillis = checked("holdMillis", 1, holdMillis);
         return this;
     }
 
-    /** The delay before an entry is redelivered after its handler has failed. Default 1 s. */
+    /**
+     * Returns the delay in milliseconds before an entry is redelivered after its handler has
+     * failed. The default is 1,000.
+     */
     public int getDelayMillis() {
         return delayMillis;
     }
 
-    /** See {@link #getDelayMillis()}; 0 to 12 hours. */
+    /**
+     * Sets the {@linkplain #getDelayMillis() redelivery delay} in milliseconds, from 0 to 12 hours.
+     */
     public GroupWorkerOptions setDelayMillis(int delayMillis) {
         this.delayMillis = checked("delayMillis", 0, delayMillis);
         return this;
     }
 
     /**
-     * The limit for exponential back-off. If it is greater than {@link #getDelayMillis()}, the
-     * delay doubles with each delivery of an entry until it reaches this limit. Default 0, which
-     * keeps the delay constant.
+     * Returns the limit for exponential back-off, in milliseconds. If it is greater than {@link
+     * #getDelayMillis()}, the delay doubles with each delivery of an entry until it reaches this
+     * limit. The default is 0, which keeps the delay constant.
      */
     public int getDelayMillisMax() {
         return delayMillisMax;
     }
 
-    /** Sets {@link #getDelayMillisMax()}, from 0 to 12 hours. */
+    /**
+     * Sets the {@linkplain #getDelayMillisMax() back-off limit} in milliseconds, from 0 to 12
+     * hours.
+     */
     public GroupWorkerOptions setDelayMillisMax(int delayMillisMax) {
         this.delayMillisMax = checked("delayMillisMax", 0, delayMillisMax);
         return this;

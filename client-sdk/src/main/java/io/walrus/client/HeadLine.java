@@ -6,14 +6,15 @@ import io.vertx.core.json.JsonObject;
 import java.util.Optional;
 
 /**
- * An entry that begins with a line of JSON about what follows it.
+ * An entry that starts with a one-line JSON header, followed by a line feed and a body.
  *
- * @param head the line
- * @param body what is behind its line feed, which shares the entry's memory
+ * @param head the header
+ * @param body the bytes after the line feed. In a parsed entry, this is a slice of the entry's
+ *     buffer.
  */
 public record HeadLine(JsonObject head, Buffer body) {
 
-    /** Empty if the entry does not begin so. */
+    /** Parses an entry, or returns an empty result if it does not start with a JSON header. */
     public static Optional<HeadLine> of(Buffer entry) {
         if (entry.length() == 0 || entry.getByte(0) != '{') {
             return Optional.empty();
@@ -35,7 +36,7 @@ public record HeadLine(JsonObject head, Buffer body) {
         }
     }
 
-    /** The entry. */
+    /** Encodes the header and the body as an entry. */
     public Buffer write() {
         return head.toBuffer().appendByte((byte) '\n').appendBuffer(body);
     }

@@ -1,17 +1,21 @@
 package io.walrus.client;
 
 /**
- * Where an entry is, or will be.
+ * The location of an existing or future entry in a topic.
  *
- * @param segment the segment's number, from 1
- * @param offset the offset within the segment, 0-based
+ * @param segment the segment number, starting at 1
+ * @param offset the offset in the segment, starting at 0
  */
 public record Place(int segment, long offset) implements Comparable<Place> {
 
     /** The first place of every topic. */
     public static final Place FIRST = new Place(1, 0);
 
-    /** Checks both numbers. */
+    /**
+     * Creates a place.
+     *
+     * @throws IllegalArgumentException if the segment is less than 1 or the offset is negative
+     */
     public Place {
         if (segment < 1 || offset < 0) {
             throw new IllegalArgumentException(

@@ -2,7 +2,10 @@ package io.walrus.client;
 
 import io.vertx.core.json.JsonObject;
 
-/** How many entries a worker takes, and for how long. */
+/**
+ * Options for taking entries from a group: how many to take, how long to hold them, and how long to
+ * wait for them. The values are validated when the options are passed to {@link TopicGroup}.
+ */
 public final class TakeOptions {
 
     private int entriesMax = 100;
@@ -10,10 +13,13 @@ public final class TakeOptions {
     private int holdMillis = 30_000;
     private int waitMillis = 20_000;
 
-    /** The defaults: up to 100 entries for 30 seconds, after a wait of up to 20. */
+    /**
+     * Creates the default options: wait up to 20 seconds for up to 100 entries, and hold them for
+     * 30 seconds.
+     */
     public TakeOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public TakeOptions(TakeOptions other) {
         entriesMax = other.entriesMax;
         bytesMax = other.bytesMax;
@@ -35,45 +41,54 @@ public final class TakeOptions {
         return OptionsFormat.TAKE.write(this);
     }
 
-    /** How many entries one request takes at most, 1 to 2,000. Default 100. */
+    /** Returns the maximum number of entries that one request takes. The default is 100. */
     public int getEntriesMax() {
         return entriesMax;
     }
 
-    /** See {@link #getEntriesMax()}. */
+    /** Sets the maximum number of entries that one request takes, from 1 to 2,000. */
     public TakeOptions setEntriesMax(int entriesMax) {
         this.entriesMax = entriesMax;
         return this;
     }
 
-    /** How many payload bytes, if it is more than one entry. Default 1 MiB. */
+    /**
+     * Returns the maximum number of payload bytes that one request takes. A single entry may exceed
+     * this limit. The default is 1 MiB.
+     */
     public int getBytesMax() {
         return bytesMax;
     }
 
-    /** See {@link #getBytesMax()}. */
+    /** Sets the maximum number of payload bytes that one request takes, from 1 byte to 64 MiB. */
     public TakeOptions setBytesMax(int bytesMax) {
         this.bytesMax = bytesMax;
         return this;
     }
 
-    /** After so long without an acknowledgement an entry goes to another worker. Default 30 s. */
+    /**
+     * Returns the hold time in milliseconds. An entry that is not acknowledged within this time is
+     * redelivered. The default is 30,000.
+     */
     public int getHoldMillis() {
         return holdMillis;
     }
 
-    /** See {@link #getHoldMillis()}. */
+    /** Sets the {@linkplain #getHoldMillis() hold time}, from 1 millisecond to 12 hours. */
     public TakeOptions setHoldMillis(int holdMillis) {
         this.holdMillis = holdMillis;
         return this;
     }
 
-    /** How long to wait if there is no entry, 0 to 60,000. Default 20 s. */
+    /**
+     * Returns how long a request waits if no entry is available, in milliseconds. The default is
+     * 20,000.
+     */
     public int getWaitMillis() {
         return waitMillis;
     }
 
-    /** See {@link #getWaitMillis()}. */
+    /** Sets how long a request waits if no entry is available, from 0 to 60,000 milliseconds. */
     public TakeOptions setWaitMillis(int waitMillis) {
         this.waitMillis = waitMillis;
         return this;

@@ -5,21 +5,24 @@ import io.walrus.protocol.Receipt;
 import java.util.Objects;
 
 /**
- * An entry that a worker has taken from a group, for a time.
+ * An entry that a worker has taken from a group and holds for a limited time.
  *
- * <p>The ids keep a late acknowledgement from completing an unrelated entry after the topic or the
- * group was deleted and created again. They are 0 if the server does not report them, and {@link
- * #equals} ignores them.
+ * <p>The ids prevent a late acknowledgement from completing an unrelated entry after the topic or
+ * the group was deleted and created again. They are 0 if the server does not report them, and
+ * {@link #equals} ignores them.
  *
- * @param place where it is in its topic
- * @param deliveries how often it was delivered, this time included, from 1
- * @param payload its bytes, not to be written to
- * @param topicId the id of its topic
- * @param groupId the id of the group that delivered it
+ * @param place the entry's place in its topic
+ * @param deliveries the number of times the entry has been delivered, including this delivery
+ * @param payload the entry's bytes, which must not be modified
+ * @param topicId the id of the entry's topic
+ * @param groupId the id of the group that delivered the entry
  */
 public record TakenEntry(Place place, int deliveries, Buffer payload, long topicId, long groupId) {
 
-    /** An entry without ids, which is acknowledged in whichever group has the name. */
+    /**
+     * Creates an entry without ids. Acknowledging it applies to whichever group currently has the
+     * name.
+     */
     public TakenEntry(Place place, int deliveries, Buffer payload) {
         this(place, deliveries, payload, 0, 0);
     }

@@ -22,16 +22,19 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Workers that share the entries of a topic: each entry goes to one of them, and comes again until
- * one has acknowledged it.
+ * A group of workers that share the entries of a topic. Each entry goes to one worker at a time,
+ * and is redelivered until a worker acknowledges it or it becomes a dead letter.
  *
- * <p>A worker has an entry for a time. What it does not finish by then goes to another one, so an
- * entry can be done twice, and is never forgotten. Any thread may call; futures complete and fail
- * as those of {@link WalrusClient} do.
+ * <p>A worker holds an entry for a limited time. If the hold expires, the entry is redelivered, so
+ * it may be processed more than once. Handlers must be idempotent.
  *
- * <p>This object stands for whichever group has the name. An entry belongs to the group that
- * delivered it: after that group or its topic was deleted, acknowledging, giving back or extending
- * the entry fails with {@code NO_GROUP} or {@code NO_TOPIC} and changes nothing in a successor.
+ * <p>Every method may be called from any thread. Futures complete and fail like those of {@link
+ * WalrusClient}.
+ *
+ * <p>This object refers to whichever group currently has the name, but an entry belongs to the
+ * group that delivered it. After that group or its topic has been deleted, acknowledging, giving
+ * back or extending the entry fails with {@code NO_GROUP} or {@code NO_TOPIC}, and does not affect
+ * a new group with the same name.
  */
 public final class TopicGroup {
 
@@ -107,10 +110,12 @@ public final class TopicGroup {
     }
 
     /**
-     * Takes entries: those that were given back or whose worker's time is up, and new ones.
+     * Takes entries from the group. These may be new entries, entries that were given back, or
+     * entries whose hold has expired.
      *
-     * @param options how many, for how long, and how long to wait if there are none
-     * @return none if there were none in that time
+     * @param options how many entries to take, how long to hold them, and how long to wait for them
+     * @return a future with the entries, or with an empty list if none became available during the
+     *     wait
      */
     public Future<List<TakenEntry>> take(TakeOptions options) {
         GroupCommand.Take take = takeCommand(options);
@@ -161,13 +166,17 @@ public final class TopicGroup {
     }
 
     /**
-     * The entry is done and is never redelivered, even if it has timed out or become a dead letter.
+     * Marks an entry as done. It is never redelivered, even if its hold has expired or it has
+     * become a dead letter.
      */
     public Future<Void> acknowledge(TakenEntry entry) {
         return acknowledge(List.of(entry));
     }
 
-    /** Likewise for any number. Calls that come close together share a request. */
+    /**
+     * Marks any number of entries as done, like {@link #acknowledge(TakenEntry)}. Calls that are
+     * made in quick succession are combined into one request.
+     */
     public Future<Void> acknowledge(List<TakenEntry> entries) {
         var parts = new ArrayList<Future<Void>>();
         byIncarnation(entries).forEach((ids, some) -> parts.add(acks.add(ids, receipts(some))));
@@ -183,12 +192,13 @@ public final class TopicGroup {
     }
 
     /**
-     * Gives entries back; they come again after a time.
+     * Releases entries for redelivery after a delay.
      *
-     * @param delayMillis 0: at once
-     * @param why for the dead letter, if this was the last delivery; may be empty. With {@link
-     *     GroupCommand.GiveBack#UNHANDLED} this delivery does not count towards the limit
-     * @return those that the worker did not have any more
+     * @param delayMillis the delay in milliseconds, from 0 to 12 hours
+     * @param why the reason, which is recorded if the entry becomes a dead letter; may be empty.
+     *     With {@link GroupCommand.GiveBack#UNHANDLED}, this delivery does not count towards the
+     *     delivery limit.
+     * @return a future with the entries that were no longer held
      */
     public Future<List<TakenEntry>> giveBack(
             List<TakenEntry> entries, int delayMillis, String why) {
@@ -203,10 +213,10 @@ public final class TopicGroup {
     }
 
     /**
-     * Extends the hold on entries to the given time from now. A {@link GroupStream} stops extending
-     * these entries itself.
+     * Extends the hold on entries, so that it expires {@code holdMillis} milliseconds from now. A
+     * {@link GroupStream} that delivered these entries stops extending them automatically.
      *
-     * @return the entries that were no longer held
+     * @return a future with the entries that were no longer held
      */
     public Future<List<TakenEntry>> extend(List<TakenEntry> entries, int holdMillis) {
         streams.forEach(held -> entries.forEach(held::remove));
@@ -274,9 +284,11 @@ public final class TopicGroup {
     }
 
     /**
-     * Starts a worker that passes entries to a handler, several at a time. An entry is acknowledged
-     * when the handler's future succeeds, and redelivered when it fails. The worker runs until it
-     * is closed, and waits for this group if it does not exist yet.
+     * Runs a handler for each entry of a group. The handler may have several entries in flight. An
+     * entry is acknowledged when the handler's future succeeds, and redelivered when it fails.
+     *
+     * @return the worker, which runs until it is closed, and waits for this group if it does not
+     *     exist yet
      */
     public GroupWorker work(GroupWorkerOptions options, Function<TakenEntry, Future<?>> handler) {
         var worker = new GroupWorker(vertx, this, new GroupWorkerOptions(options), handler);
@@ -285,8 +297,8 @@ public final class TopicGroup {
     }
 
     /**
-     * A stream of taken entries, no more than there is demand for. Whoever gets one acknowledges it
-     * or gives it back.
+     * Creates a read stream that takes entries from the group on demand. The application must
+     * acknowledge or give back each entry that it receives.
      */
     public GroupStream stream(TakeOptions options) {
         // Checks the options here, where the caller gets the exception.
@@ -294,7 +306,10 @@ public final class TopicGroup {
         return new GroupStream(vertx, this, new TakeOptions(options));
     }
 
-    /** How the group stands: {@code waiting}, {@code taken}, {@code overdue} and more. */
+    /**
+     * Returns the state of the group, including the number of entries that are {@code waiting},
+     * {@code taken} and {@code overdue}.
+     */
     public Future<JsonObject> state() {
         return ask(stateCommand(), TopicGroup::json);
     }
@@ -303,7 +318,11 @@ public final class TopicGroup {
         return new GroupCommand.State(topic, name);
     }
 
-    /** Delivers all dead letters of the group again; completes with how many these were. */
+    /**
+     * Redelivers all dead letters of the group.
+     *
+     * @return a future with the number of dead letters that were redriven
+     */
     public Future<Long> redrive() {
         return redrive(0);
     }
@@ -317,7 +336,7 @@ public final class TopicGroup {
                                         : redrive(before + returned));
     }
 
-    /** Removes the group with all that it knows; the topic and the dead letters stay. */
+    /** Deletes the group and its state. The topic and the dead letters remain. */
     public Future<Void> delete() {
         return done(new GroupCommand.Delete(topic, name));
     }

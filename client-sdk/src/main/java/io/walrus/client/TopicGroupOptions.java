@@ -3,10 +3,11 @@ package io.walrus.client;
 import io.vertx.core.json.JsonObject;
 
 /**
- * Where a group begins, and what becomes of entries that its workers cannot finish.
+ * Options for a {@link TopicGroup}: where it starts, how it orders entries, and what happens to
+ * entries that its workers cannot process.
  *
- * <p>A setting whose setter was never called has its default in a new group, and keeps its value in
- * an existing one.
+ * <p>If you do not call a setter, a new group gets the default for that setting, and an existing
+ * group keeps its current value.
  */
 public final class TopicGroupOptions {
 
@@ -17,10 +18,10 @@ public final class TopicGroupOptions {
     private boolean hasDeliveriesMax;
     private boolean hasDeadLetters;
 
-    /** The defaults: from the topic's first entry on, and 10 deliveries. */
+    /** Creates the default options: start at the topic's first entry, and allow 10 deliveries. */
     public TopicGroupOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public TopicGroupOptions(TopicGroupOptions other) {
         start = other.start;
         deliveriesMax = other.deliveriesMax;
@@ -47,26 +48,35 @@ public final class TopicGroupOptions {
         return OptionsFormat.GROUP.write(this);
     }
 
-    /** The first entry that a new group gets. An existing group keeps its position. */
+    /**
+     * Returns the place at which a new group starts. An existing group keeps its position. The
+     * default is {@link Place#FIRST}.
+     */
     public Place getStart() {
         return start;
     }
 
-    /** See {@link #getStart()}; {@link WalrusClient#end} and {@code placeAt} tell places. */
+    /**
+     * Sets the place at which a new group starts. To find one, use {@link WalrusClient#end} or
+     * {@link WalrusClient#placeAt}.
+     */
     public TopicGroupOptions setStart(Place start) {
         this.start = start;
         return this;
     }
 
     /**
-     * After so many deliveries without an acknowledgement an entry becomes a dead letter; 0: never.
-     * Default 10.
+     * Returns the delivery limit. An entry becomes a dead letter after this many deliveries without
+     * an acknowledgement. The default is 10.
      */
     public int getDeliveriesMax() {
         return deliveriesMax;
     }
 
-    /** See {@link #getDeliveriesMax()}. */
+    /**
+     * Sets the {@linkplain #getDeliveriesMax() delivery limit}, up to 1,000,000. Use 0 for no
+     * limit.
+     */
     public TopicGroupOptions setDeliveriesMax(int deliveriesMax) {
         this.deliveriesMax = deliveriesMax;
         hasDeliveriesMax = true;
@@ -74,14 +84,17 @@ public final class TopicGroupOptions {
     }
 
     /**
-     * The topic for dead letters; empty: {@code <topic>.<group>.dead}. It is created when it is
-     * needed.
+     * Returns the name of the dead-letter topic. The default is an empty string, which stands for
+     * {@code <topic>.<group>.dead}.
      */
     public String getDeadLetters() {
         return deadLetters;
     }
 
-    /** See {@link #getDeadLetters()}. */
+    /**
+     * Sets the name of the {@linkplain #getDeadLetters() dead-letter topic}. The topic is created
+     * when it is first needed.
+     */
     public TopicGroupOptions setDeadLetters(String deadLetters) {
         this.deadLetters = deadLetters;
         hasDeadLetters = true;
@@ -89,16 +102,19 @@ public final class TopicGroupOptions {
     }
 
     /**
-     * Whether the group is in order for each {@linkplain KeyedEntry key}: an entry comes when all
-     * before it with the same key are done or dead letters. Default false: whatever the group has.
+     * Returns whether the group is ordered by {@linkplain KeyedEntry key}. In such a group, an
+     * entry is delivered only after all earlier entries with the same key have been acknowledged or
+     * have become dead letters. The default is false, which creates an unordered group and leaves
+     * the ordering of an existing group unchanged.
      */
     public boolean isOrderedByKey() {
         return isOrderedByKey;
     }
 
     /**
-     * See {@link #isOrderedByKey()}. This is chosen when a group is created: asking for it fails if
-     * the group exists without it.
+     * Sets whether the group is {@linkplain #isOrderedByKey() ordered by key}. The ordering is
+     * fixed when a group is created, so {@link TopicGroup#create} fails if this is true and the
+     * group already exists without it.
      */
     public TopicGroupOptions setOrderedByKey(boolean isOrderedByKey) {
         this.isOrderedByKey = isOrderedByKey;

@@ -6,7 +6,10 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Where a reader starts, how much it reads at once, and what it does at the end. */
+/**
+ * Options for a {@link TopicReader}: where it starts, how much it reads at once, and what it does
+ * at the end of the topic.
+ */
 public final class TopicReaderOptions {
 
     private Place start = Place.FIRST;
@@ -19,10 +22,12 @@ public final class TopicReaderOptions {
     private String cursor = "";
     private int commitMillis = 1_000;
 
-    /** The defaults: from the first entry, and at the end wait for more. */
+    /**
+     * Creates the default options: start at the first entry, and wait for more entries at the end.
+     */
     public TopicReaderOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public TopicReaderOptions(TopicReaderOptions other) {
         start = other.start;
         startTime = other.startTime;
@@ -49,12 +54,12 @@ public final class TopicReaderOptions {
         return OptionsFormat.READER.write(this);
     }
 
-    /** The place of the first entry wanted. Default: the topic's first. */
+    /** Returns the place of the first entry to read. The default is {@link Place#FIRST}. */
     public Place getStart() {
         return start;
     }
 
-    /** See {@link #getStart()}. */
+    /** Sets the place of the first entry to read, and clears the start time. */
     public TopicReaderOptions setStart(Place start) {
         this.start = start;
         this.startTime = null;
@@ -62,36 +67,45 @@ public final class TopicReaderOptions {
     }
 
     /**
-     * The time from which on entries are wanted, by the clock of the node that appended them;
-     * empty, the default: {@link #getStart()} says where. {@link Instant#MAX} is the end of the
-     * topic.
+     * Returns the start time. The reader starts at the first entry that was appended at or after
+     * this time, according to the clock of the node that appended it. {@link Instant#MAX} stands
+     * for the end of the topic. The default is empty, which means that {@link #getStart()} applies.
      */
     public Optional<Instant> getStartTime() {
         return Optional.ofNullable(startTime);
     }
 
-    /** See {@link #getStartTime()}; the last call of the three that set a start counts. */
+    /**
+     * Sets the {@linkplain #getStartTime() start time}. This method, {@link #setStart} and {@link
+     * #setStartAtEnd} override each other, so the last call wins.
+     */
     public TopicReaderOptions setStartTime(Instant startTime) {
         this.startTime = Objects.requireNonNull(startTime, "startTime");
         return this;
     }
 
-    /** Only what is appended from now on, that is after the reader's first request. */
+    /**
+     * Starts the reader at the end of the topic, so that it receives only the entries that are
+     * appended after its first request.
+     */
     public TopicReaderOptions setStartAtEnd() {
         return setStartTime(Instant.MAX);
     }
 
     /**
-     * The {@code topic_id}, as {@link WalrusClient#state} returns it, of the topic that the start
-     * belongs to. Set it together with a place that was saved earlier: if the topic was deleted and
-     * created again since, the reader fails with {@code NO_TOPIC} instead of skipping entries.
-     * Default 0: the topic that has the name when the reader starts.
+     * Returns the id of the topic that the start place belongs to. The default is 0, which selects
+     * the topic that has the name when the reader starts.
      */
     public long getTopicId() {
         return topicId;
     }
 
-    /** See {@link #getTopicId()}; at least 0. */
+    /**
+     * Sets the id of the topic that the start place belongs to, which is the {@code topic_id} in
+     * {@link WalrusClient#state}. Use it when you resume from a saved place: if the topic has since
+     * been deleted and created again, the reader fails with {@code NO_TOPIC} instead of skipping
+     * entries. The id must not be negative.
+     */
     public TopicReaderOptions setTopicId(long topicId) {
         if (topicId < 0) {
             throw new IllegalArgumentException("topicId must be at least 0, got " + topicId);
@@ -101,83 +115,95 @@ public final class TopicReaderOptions {
     }
 
     /**
-     * How many payload bytes one request asks for, and a reader holds ahead of its handler. Default
-     * 256 KiB.
+     * Returns the maximum number of payload bytes in one read, which is also how much the reader
+     * buffers ahead of its handler. The default is 256 KiB.
      */
     public int getReadBytesMax() {
         return readBytesMax;
     }
 
-    /** See {@link #getReadBytesMax()}; at least 1. */
+    /** Sets the maximum number of payload bytes in one read. It must be at least 1. */
     public TopicReaderOptions setReadBytesMax(int readBytesMax) {
         this.readBytesMax = atLeastOne("readBytesMax", readBytesMax);
         return this;
     }
 
     /**
-     * The longest pause between two looks at the end of the topic, and before a retry. Default 200.
+     * Returns the maximum pause in milliseconds before a retry, and between polls at the end of the
+     * topic. The default is 200.
      */
     public int getPollMillisMax() {
         return pollMillisMax;
     }
 
-    /** See {@link #getPollMillisMax()}; at least 1. */
+    /**
+     * Sets the {@linkplain #getPollMillisMax() maximum pause} in milliseconds. It must be at least
+     * 1.
+     */
     public TopicReaderOptions setPollMillisMax(int pollMillisMax) {
         this.pollMillisMax = atLeastOne("pollMillisMax", pollMillisMax);
         return this;
     }
 
     /**
-     * How often in a row a read that may be retried is retried before the reader fails. Default 50.
+     * Returns the maximum number of consecutive retries after transient failures, before the reader
+     * fails. The default is 50.
      */
     public int getRetriesMax() {
         return retriesMax;
     }
 
-    /** See {@link #getRetriesMax()}; at least 1. */
+    /** Sets the maximum number of consecutive retries. It must be at least 1. */
     public TopicReaderOptions setRetriesMax(int retriesMax) {
         this.retriesMax = atLeastOne("retriesMax", retriesMax);
         return this;
     }
 
     /**
-     * Whether the stream ends when it has read all that is there; else it waits for more. Default
-     * false.
+     * Returns whether the stream ends at the end of the topic. The default is false, which makes it
+     * wait for more entries.
      */
     public boolean isEndingAtEnd() {
         return endingAtEnd;
     }
 
-    /** See {@link #isEndingAtEnd()}. */
+    /** Sets whether the stream ends at the end of the topic instead of waiting for more entries. */
     public TopicReaderOptions setEndingAtEnd(boolean endingAtEnd) {
         this.endingAtEnd = endingAtEnd;
         return this;
     }
 
     /**
-     * The named cursor to begin at and to commit, instead of any other start; empty, the default:
-     * none.
+     * Returns the name of the cursor that the reader starts at and commits. A cursor takes
+     * precedence over the start place and the start time. The default is an empty string, which
+     * means no cursor.
      */
     public String getCursor() {
         return cursor;
     }
 
-    /** See {@link #getCursor()}; a name as a topic's, or empty. */
+    /**
+     * Sets the name of the {@linkplain #getCursor() cursor}. It must be empty or follow the rules
+     * of {@link TopicName}.
+     */
     public TopicReaderOptions setCursor(String cursor) {
         this.cursor = cursor.isEmpty() ? cursor : TopicName.check(cursor);
         return this;
     }
 
     /**
-     * How often the cursor is committed behind the entries whose handler has returned; 0: only by
-     * {@link TopicReader#commit()}. After a crash the entries since the last commit come again.
-     * Default 1,000.
+     * Returns the interval between automatic commits, in milliseconds. A commit covers the entries
+     * whose handler has returned. After a crash, the entries since the last commit are redelivered.
+     * The default is 1,000.
      */
     public int getCommitMillis() {
         return commitMillis;
     }
 
-    /** See {@link #getCommitMillis()}; at least 0. */
+    /**
+     * Sets the interval between automatic commits, in milliseconds. It must not be negative. With
+     * 0, the cursor is committed only by {@link TopicReader#commit()}.
+     */
     public TopicReaderOptions setCommitMillis(int commitMillis) {
         if (commitMillis < 0) {
             throw new IllegalArgumentException(

@@ -3,7 +3,10 @@ package io.walrus.client;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 
-/** How much a taker takes at once, and what it does when there is nothing. */
+/**
+ * Options for a {@link TopicTaker}: how many entries it takes at once, and what it does at the end
+ * of the topic.
+ */
 public final class TopicTakerOptions {
 
     private static final int BYTES_MAX = 256 << 10;
@@ -11,10 +14,12 @@ public final class TopicTakerOptions {
     private int entriesMax = 100;
     private boolean endingAtEnd;
 
-    /** The defaults: up to 100 entries at once, and at the end wait for more. */
+    /**
+     * Creates the default options: take up to 100 entries at once, and wait for more at the end.
+     */
     public TopicTakerOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public TopicTakerOptions(TopicTakerOptions other) {
         entriesMax = other.entriesMax;
         endingAtEnd = other.endingAtEnd;
@@ -35,14 +40,15 @@ public final class TopicTakerOptions {
     }
 
     /**
-     * How many entries one request takes at most, and so how many a crash of this process can lose.
-     * Never more than there is demand for. Default 100.
+     * Returns the maximum number of entries that one request takes. This is also the most that a
+     * crash of this process can lose. A request never takes more entries than there is demand for.
+     * The default is 100.
      */
     public int getEntriesMax() {
         return entriesMax;
     }
 
-    /** See {@link #getEntriesMax()}; 1 to 2,000. */
+    /** Sets the maximum number of entries that one request takes, from 1 to 2,000. */
     public TopicTakerOptions setEntriesMax(int entriesMax) {
         if (entriesMax < 1 || Command.BATCH_ENTRIES_MAX < entriesMax) {
             throw new IllegalArgumentException(
@@ -55,12 +61,17 @@ public final class TopicTakerOptions {
         return this;
     }
 
-    /** Whether the stream ends when there is nothing more to take; else it waits. Default false. */
+    /**
+     * Returns whether the stream ends when there are no unread entries. The default is false, which
+     * makes it wait for more.
+     */
     public boolean isEndingAtEnd() {
         return endingAtEnd;
     }
 
-    /** See {@link #isEndingAtEnd()}. */
+    /**
+     * Sets whether the stream ends when there are no unread entries instead of waiting for more.
+     */
     public TopicTakerOptions setEndingAtEnd(boolean endingAtEnd) {
         this.endingAtEnd = endingAtEnd;
         return this;

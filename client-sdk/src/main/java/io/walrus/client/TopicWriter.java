@@ -10,14 +10,17 @@ import io.vertx.core.streams.WriteStream;
 import java.util.Objects;
 
 /**
- * Appends entries to one topic, with back-pressure: the queue is what was written and is not
- * acknowledged, in bytes.
+ * A write stream that appends entries to a topic. Its write queue is measured in bytes, and holds
+ * the entries that have been written but not yet acknowledged. Each entry counts as its payload
+ * plus 64 bytes.
  *
- * <p>Entries that are written together share a request, which is stored as a whole or not at all,
- * and one future. Entries are in the log in the order of the writes. After the first failed write
- * the writer refuses all further ones, so that no gap goes unnoticed; those in flight behind it may
- * still be written. Writes may come from any thread; handlers run, and futures complete, on the
- * context that created the writer. Undeploying its verticle sends a lingering batch immediately.
+ * <p>Entries that are written together form a batch, which is stored atomically and shares one
+ * future. Entries are stored in the order of the writes. After a write has failed, the writer
+ * rejects all further writes so that no gap goes unnoticed. Later writes that were already in
+ * flight may still be stored.
+ *
+ * <p>Writes may come from any thread. Handlers run and futures complete on the context that created
+ * the writer. If the writer's verticle is undeployed, a lingering batch is sent immediately.
  */
 public final class TopicWriter implements WriteStream<Buffer> {
 
@@ -146,8 +149,10 @@ public final class TopicWriter implements WriteStream<Buffer> {
     }
 
     /**
-     * Accepts no more and sends what waits; completes when all is acknowledged, fails with the
-     * first failure if there was one.
+     * Sends the current batch and rejects further writes.
+     *
+     * @return a future that completes when every write is acknowledged, or fails with the first
+     *     failure of a write
      */
     @Override
     public Future<Void> end() {
@@ -180,8 +185,9 @@ public final class TopicWriter implements WriteStream<Buffer> {
     }
 
     /**
-     * Called each time a quarter of the queue is free again after it was full, and once for the
-     * setting of the handler itself, since the queue may have drained meanwhile.
+     * Sets the handler that is called when the queue has been full and a quarter of it is free
+     * again. Because the queue may already have drained, a new handler is also called once as soon
+     * as a quarter of the queue is free.
      */
     @Override
     public TopicWriter drainHandler(Handler<Void> handler) {
@@ -193,7 +199,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
         return this;
     }
 
-    /** Called with the first failure of a write. */
+    /** Sets the handler for the first failure of a write. */
     @Override
     public synchronized TopicWriter exceptionHandler(Handler<Throwable> handler) {
         exceptionHandler = handler;

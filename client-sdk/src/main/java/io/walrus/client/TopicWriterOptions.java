@@ -4,7 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 
-/** How a writer puts entries together, and how much it lets be on its way. */
+/** Options for a {@link TopicWriter}: how it batches entries, and the size of its write queue. */
 public final class TopicWriterOptions {
 
     private int lingerMillis;
@@ -12,10 +12,13 @@ public final class TopicWriterOptions {
     private int batchBytesMax = 32 << 10;
     private int queueBytesMax = 1 << 20;
 
-    /** The defaults: what one turn of the event loop writes goes at once, as one request. */
+    /**
+     * Creates the default options, with which the entries written in one turn of the event loop are
+     * batched and sent without delay.
+     */
     public TopicWriterOptions() {}
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public TopicWriterOptions(TopicWriterOptions other) {
         lingerMillis = other.lingerMillis;
         batchEntriesMax = other.batchEntriesMax;
@@ -38,28 +41,32 @@ public final class TopicWriterOptions {
     }
 
     /**
-     * How long an entry waits for others to share its request. A full batch, a full queue and
-     * {@link TopicWriter#end} do not wait. Default 0: until the end of the event loop's turn.
+     * Returns how long a batch waits for more entries, in milliseconds. It is sent earlier if it is
+     * full, if the write queue is full, or if {@link TopicWriter#end} is called. The default is 0,
+     * which sends it after the current turn of the event loop.
      */
     public int getLingerMillis() {
         return lingerMillis;
     }
 
-    /** See {@link #getLingerMillis()}; at least 0. */
+    /** Sets how long a batch waits for more entries, in milliseconds. It must not be negative. */
     public TopicWriterOptions setLingerMillis(int lingerMillis) {
         this.lingerMillis = inRange("lingerMillis", lingerMillis, 0, Integer.MAX_VALUE);
         return this;
     }
 
     /**
-     * How many entries share a request, which is stored as a whole or not at all. Default 1,000; 1:
-     * every entry is a request of its own.
+     * Returns the maximum number of entries in a batch. A batch is stored atomically. The default
+     * is 1,000.
      */
     public int getBatchEntriesMax() {
         return batchEntriesMax;
     }
 
-    /** See {@link #getBatchEntriesMax()}; 1 to 2,000. */
+    /**
+     * Sets the maximum number of entries in a batch, from 1 to 2,000. With 1, each entry is sent in
+     * its own request.
+     */
     public TopicWriterOptions setBatchEntriesMax(int batchEntriesMax) {
         this.batchEntriesMax =
                 inRange("batchEntriesMax", batchEntriesMax, 1, Command.BATCH_ENTRIES_MAX);
@@ -67,15 +74,18 @@ public final class TopicWriterOptions {
     }
 
     /**
-     * How many payload bytes share a request; a larger entry goes alone. Keep it under the server's
-     * limit for a frame. Default 32 KiB: smaller than the queue by far, so that the server works on
-     * one request while the next one is on its way.
+     * Returns the maximum number of payload bytes in a batch. A larger entry is sent on its own.
+     * The default is 32 KiB, which is much smaller than the write queue so that the server can work
+     * on one batch while the next is in flight.
      */
     public int getBatchBytesMax() {
         return batchBytesMax;
     }
 
-    /** See {@link #getBatchBytesMax()}; at least 1. */
+    /**
+     * Sets the maximum number of payload bytes in a batch, from 1 byte to 64 MiB. Keep it below the
+     * server's frame limit.
+     */
     public TopicWriterOptions setBatchBytesMax(int batchBytesMax) {
         this.batchBytesMax =
                 inRange("batchBytesMax", batchBytesMax, 1, FrameParser.FRAME_BYTES_MAX_CEILING);
@@ -83,13 +93,17 @@ public final class TopicWriterOptions {
     }
 
     /**
-     * How many bytes may be written and not acknowledged before the queue is full. Default 1 MiB.
+     * Returns the number of unacknowledged bytes at which the write queue is full. The default is 1
+     * MiB.
      */
     public int getQueueBytesMax() {
         return queueBytesMax;
     }
 
-    /** See {@link #getQueueBytesMax()}; at least 1. */
+    /**
+     * Sets the number of unacknowledged bytes at which the write queue is full. It must be at least
+     * 1.
+     */
     public TopicWriterOptions setQueueBytesMax(int queueBytesMax) {
         this.queueBytesMax = inRange("queueBytesMax", queueBytesMax, 1, Integer.MAX_VALUE);
         return this;

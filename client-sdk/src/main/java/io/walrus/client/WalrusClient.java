@@ -14,25 +14,30 @@ import java.util.Optional;
 import java.util.concurrent.Flow;
 
 /**
- * A client of Walrus, the same over TCP and inside a node's process.
+ * An asynchronous Walrus client. The API is the same over TCP and inside a node's process.
  *
- * <p>Any thread may call. Requests of one thread are carried out in the order of its calls, and
- * many may be in flight. A future completes on the Vert.x context of the caller, or on the client's
- * own event loop if the caller has none. It fails with a {@link WalrusClientException}, which says
- * whether a retry is safe and whether the change may have happened. Over TCP, appends are sent
- * again by the client until their time is up and are stored once ({@link
- * WalrusClientOptions#isStoredOnce}); nothing else is ever sent twice. An illegal topic or number
- * throws {@link IllegalArgumentException} at the call.
+ * <p>Every method may be called from any thread. Requests from one thread are executed in the order
+ * of the calls, and many can be in flight at once. A future completes on the caller's Vert.x
+ * context, or on the client's own event loop if the caller has none.
+ *
+ * <p>A future fails with a {@link WalrusClientException}, which reports whether a retry is safe and
+ * whether the request may have taken effect. Over TCP, the client resends appends until they time
+ * out, and each is stored only once (see {@link WalrusClientOptions#isStoredOnce}). It does not
+ * resend other requests. If a name or a number is invalid, the method itself throws an {@link
+ * IllegalArgumentException}.
  */
 public interface WalrusClient {
 
     /**
-     * A client over TCP. It connects with the first request, to the first address that is
-     * reachable, and again after a loss; what was in flight then fails as {@link
-     * WalrusClientException.Kind#CONNECTION_LOST}.
+     * Creates a client that connects over TCP.
      *
-     * <p>Its connection lives on the event loop of the context it is created on. Close it, or leave
-     * that to the verticle it is created in: when that is undeployed, what has no reply fails.
+     * <p>The client connects to the first reachable address when the first request is made, and
+     * reconnects if the connection is lost. Requests that were in flight at that moment fail with
+     * {@link WalrusClientException.Kind#CONNECTION_LOST}, except for appends that are resent.
+     *
+     * <p>The connection uses the event loop of the calling context. A client that is created in a
+     * verticle is closed when the verticle is undeployed, which fails its pending requests.
+     * Otherwise, call {@link #close} when you no longer need it.
      */
     static WalrusClient create(Vertx vertx, WalrusClientOptions options) {
         VertxVersion.requireSupported();
@@ -40,187 +45,231 @@ public interface WalrusClient {
     }
 
     /**
-     * A client over any transport; closing it closes the transport, and so does the end of the
-     * verticle it is created in.
+     * Creates a client that uses the given transport. The transport is closed when the client is
+     * closed, or when the verticle that created the client is undeployed.
      */
     static WalrusClient over(Vertx vertx, CommandTransport transport) {
         VertxVersion.requireSupported();
         return new VerbClient(vertx, new CallerContextTransport(vertx, transport));
     }
 
-    /** Creates the topic; succeeds too if it exists. */
+    /** Creates a topic. Also succeeds if the topic already exists. */
     Future<Void> register(String topic);
 
     /**
-     * Appends one entry, empty ones included; completes when the node's promise of durability
-     * holds.
+     * Appends an entry, which may be empty.
+     *
+     * @return a future that completes once the entry is as durable as the node's {@code --fsync}
+     *     setting and the topic's number of replicas require
      */
     Future<Void> put(String topic, Buffer payload);
 
-    /** Takes the next entry under the topic's shared cursor; empty if there is none yet. */
+    /**
+     * Returns the entry at the topic's shared cursor and advances the cursor.
+     *
+     * @return a future with the payload, which is empty if there is no unread entry
+     */
     Future<Optional<Buffer>> get(String topic);
 
     /**
-     * Reads the entry at a place, moving no cursor; empty if there is none, yet or any more in this
-     * segment.
+     * Reads the entry at the given segment and offset without moving any cursor.
+     *
+     * @return a future with the entry, which is empty if the offset is at or beyond the end of the
+     *     segment
      */
     Future<Optional<Entry>> fetch(String topic, int segment, long offset);
 
-    /** Like {@link #put}, and returns the place of the entry. */
+    /** Appends an entry like {@link #put}, and returns its place. */
     Future<Place> append(String topic, Buffer payload);
 
     /**
-     * Appends 1 to 2,000 entries, all or nothing, one after the other; returns the place of the
-     * first.
+     * Appends 1 to 2,000 entries atomically, at consecutive offsets.
+     *
+     * @return a future with the place of the first entry
      */
     Future<Place> appendBatch(String topic, List<Buffer> payloads);
 
     /**
-     * Looks at the next entry under the topic's shared cursor, which stays; empty if there is none
-     * yet.
+     * Returns the entry at the topic's shared cursor without advancing the cursor.
+     *
+     * @return a future with the payload, which is empty if there is no unread entry
      */
     Future<Optional<Buffer>> peek(String topic);
 
     /**
-     * Takes up to so many entries under the shared cursor, and up to so many bytes; at least one if
-     * there is one.
+     * Returns several entries from the topic's shared cursor and advances the cursor past them. If
+     * there are unread entries, at least one is returned, even if it exceeds {@code bytesMax}.
+     *
+     * @param entriesMax the maximum number of entries, from 1 to 2,000
+     * @param bytesMax the maximum total size of the payloads, in bytes
      */
     Future<List<Buffer>> getBatch(String topic, int entriesMax, int bytesMax);
 
     /**
-     * Reads entries from a place on, moving no cursor, up to so many bytes; at least one if there
-     * is one.
+     * Reads entries from the given place without moving any cursor. If there are entries, at least
+     * one is returned, even if it exceeds {@code bytesMax}.
+     *
+     * @param bytesMax the maximum total size of the payloads, in bytes
      */
     Future<EntryBatch> read(String topic, Place from, int bytesMax);
 
     /**
-     * Where a named cursor stands; one that was never committed stands at the first entry still
-     * kept.
+     * Returns the place of a named cursor. A cursor that was never committed is at the first
+     * retained entry.
      */
     Future<Place> cursor(String topic, String name);
 
-    /** Moves a named cursor forward to the next place its reader wants; going back is refused. */
+    /**
+     * Moves a named cursor forward. Fails with {@code CURSOR_BACK} if the cursor is already past
+     * the given place.
+     *
+     * @param next the place of the next entry to read
+     */
     Future<Void> commit(String topic, String name, Place next);
 
     /**
-     * Moves a named cursor from where it stands to any other place, back as well: who reads from it
-     * next gets again what lies between. A reader that is open does not undo the move: its next
-     * commit fails as {@code CURSOR_MOVED}.
+     * Moves a named cursor forward or backward. After a move backward, the entries in between are
+     * redelivered. A running reader does not undo the move: its next commit fails with {@code
+     * CURSOR_MOVED}.
      *
-     * <p>Errors: refused with {@code CURSOR_MOVED} if the cursor does not stand at {@code from}.
+     * @param from the place where the cursor is expected to be
+     * @param to the new place
+     * @return a future that fails with {@code CURSOR_MOVED} if the cursor is at neither place
      */
     Future<Void> seek(String topic, String name, Place from, Place to);
 
-    /** Where the topic's named cursors stand, by their names; those that were committed. */
+    /** Returns the places of the topic's committed cursors, by cursor name. */
     Future<Map<String, Place>> cursors(String topic);
 
     /**
-     * Waits until there is an entry at a place, or its segment is sealed there: then true; false
-     * when the time (0 to 60,000 ms) is up. Other requests do not wait behind it.
+     * Waits until there is an entry at the given place, or the segment is sealed there. The wait
+     * does not delay other requests.
+     *
+     * @param timeoutMillis the maximum time to wait, from 0 to 60,000 milliseconds
+     * @return a future with true, or with false if the wait timed out
      */
     Future<Boolean> waitFor(String topic, Place place, int timeoutMillis);
 
     /**
-     * Waits until there is an entry under the topic's shared cursor: then true; false when the time
-     * (0 to 60,000 ms) is up. Other requests do not wait behind it.
+     * Waits until there is an entry at the topic's shared cursor. The wait does not delay other
+     * requests.
+     *
+     * @param timeoutMillis the maximum time to wait, from 0 to 60,000 milliseconds
+     * @return a future with true, or with false if the wait timed out
      */
     Future<Boolean> waitForShared(String topic, int timeoutMillis);
 
     /**
-     * The first place whose entry was appended at or after a time, by the clock of the node that
-     * appended it; the end of the topic if there is none yet.
+     * Returns the place of the first entry that was appended at or after the given time, or the end
+     * of the topic if there is none. An entry's time comes from the clock of the node that appended
+     * it.
      */
     Future<Place> placeAt(String topic, Instant time);
 
-    /** The place behind the topic's last entry at this moment. */
+    /** Returns the current end of the topic, which is the place after its last entry. */
     Future<Place> end(String topic);
 
-    /** The names of all topics. */
+    /** Returns the names of all topics. */
     Future<List<String>> topics();
 
-    /** Removes the topic and everything in it, for good. */
+    /** Deletes a topic and all its entries. They cannot be recovered. */
     Future<Void> delete(String topic);
 
-    /** Sets how much the topic keeps. The cluster removes the rest for good within a minute. */
+    /**
+     * Sets the topic's retention rule. The cluster removes the segments that exceed the rule within
+     * a minute, and they cannot be recovered.
+     */
     default Future<Void> setRetention(String topic, Retention rule) {
         return accepted(new Command.Keep(topic, Optional.of(rule))).mapEmpty();
     }
 
-    /** Removes the topic's own rule, so that the cluster's rule applies. */
+    /** Removes the topic's own retention rule, so that the cluster's rule applies. */
     default Future<Void> resetRetention(String topic) {
         return accepted(new Command.Keep(topic, Optional.empty())).mapEmpty();
     }
 
-    /** Sets the rule for all topics that have none of their own. */
+    /** Sets the retention rule for all topics that have none of their own. */
     default Future<Void> setClusterRetention(Retention rule) {
         return accepted(new Command.KeepAll(rule)).mapEmpty();
     }
 
     /**
-     * Tells what a rule would remove now: {@code segments}, {@code entries} and {@code bytes}.
-     * Removes nothing.
+     * Reports what a retention rule would remove now, without removing anything.
+     *
+     * @return a future with a JSON object that includes {@code segments}, {@code entries} and
+     *     {@code bytes}
      */
     default Future<JsonObject> previewRetention(String topic, Retention rule) {
         return accepted(new Command.Excess(topic, Optional.of(rule)))
                 .map(reply -> new JsonObject(((Reply.Json) reply).text()));
     }
 
-    /** A stream that appends to the topic, with back-pressure by bytes in flight. */
+    /**
+     * Creates a write stream that appends to the topic, with the default options. It applies
+     * back-pressure based on the number of unacknowledged bytes.
+     */
     default TopicWriter writer(String topic) {
         return writer(topic, new TopicWriterOptions());
     }
 
-    /** Likewise; says how entries are put together. */
+    /** Creates a write stream that appends to the topic, with the given batching options. */
     TopicWriter writer(String topic, TopicWriterOptions options);
 
     /**
-     * A stream of the topic's entries from a place or a named cursor on. At the end it waits for
-     * more; other requests never wait for it.
+     * Creates a read stream of the topic's entries that starts at a place, a time or a named
+     * cursor. By default, it waits for more entries at the end of the topic. The wait does not
+     * delay other requests.
      */
     TopicReader reader(String topic, TopicReaderOptions options);
 
     /**
-     * A stream of what lies under the topic's shared cursor, which it moves as {@code GET} does.
+     * Creates a read stream that consumes entries from the topic's shared cursor, as {@link #get}
+     * does.
      */
     TopicTaker taker(String topic, TopicTakerOptions options);
 
     /**
-     * A group of workers that share the topic's entries; nothing is asked or created by this call.
+     * Returns a handle for a group, whose workers share the topic's entries. This method sends no
+     * request; use {@link TopicGroup#create} to create the group.
      */
     default TopicGroup group(String topic, String name) {
         throw new UnsupportedOperationException("this client does not support groups");
     }
 
     /**
-     * The topic's entries for any library that speaks Reactive Streams; each subscriber gets a
-     * reader of its own, and as many entries as it asks for. Signals come one at a time on the
-     * context of that reader. Cancelling ends the reader.
+     * Returns a Reactive Streams publisher of the topic's entries. Each subscriber gets its own
+     * reader, and receives no more entries than it requests. Signals are delivered one at a time on
+     * that reader's context. Cancelling the subscription stops the reader.
      */
     default Flow.Publisher<Entry> publisher(String topic, TopicReaderOptions options) {
         var own = new TopicReaderOptions(options);
         return subscriber -> ReaderSubscription.start(reader(topic, own), subscriber);
     }
 
-    /** The same client for plain threads that may wait. */
+    /** Returns a blocking view of this client, for threads that are allowed to block. */
     default BlockingClient blocking() {
         return new BlockingClient(this);
     }
 
-    /** How the topic stands: its segments, their leaders and counts. */
+    /**
+     * Returns the state of a topic, including its segments, their leaders and their entry counts.
+     */
     Future<JsonObject> state(String topic);
 
-    /** How the cluster stands, as the node that is asked sees it. */
+    /** Returns the state of the cluster, as seen by the node that handles the request. */
     Future<JsonObject> metrics();
 
     /**
-     * Sends any command of the protocol; completes with the reply as it came, an {@link Reply.Err}
-     * included.
+     * Sends any protocol command.
+     *
+     * @return a future with the server's reply. An error reply does not fail the future, but is
+     *     returned as a {@link Reply.Err}.
      */
     Future<Reply> send(Command command);
 
     /**
-     * Accepts nothing more, lets what was accepted finish (its time-outs bound the wait), then
-     * disconnects.
+     * Closes the client. New requests are rejected, and pending ones may complete or time out
+     * before the client disconnects.
      */
     Future<Void> close();
 

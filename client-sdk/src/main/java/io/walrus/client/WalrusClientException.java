@@ -8,33 +8,37 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request has no good answer, and the two questions every failure answers: retry? may it have
- * happened?
+ * The failure of a request. Use {@link #mayRetry()} to decide whether to send the request again,
+ * and {@link #mayHaveHappened()} to find out whether it may have taken effect. This exception has
+ * no stack trace.
  */
 @SuppressWarnings("exports")
 public final class WalrusClientException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
-    /** What went wrong, as seen from the client. */
+    /** The type of failure, from the client's point of view. */
     public enum Kind {
-        /** The server answered {@code ERR}; {@link #errorCode()} tells which. */
+        /**
+         * The server replied with {@code ERR}. {@link WalrusClientException#errorCode()} returns
+         * the code.
+         */
         REFUSED,
-        /** No address took a connection in time; nothing was sent. */
+        /** The client could not connect to any address in time. Nothing was sent. */
         CANNOT_CONNECT,
         /** The connection was lost while the request was in flight. */
         CONNECTION_LOST,
-        /** No reply in time. */
+        /** The request timed out. */
         TIMED_OUT,
-        /** Too much is waiting in this client already; nothing was sent. */
+        /** The client has too many pending requests or bytes. Nothing was sent. */
         OVERLOADED,
-        /** The request is over a limit of this client; nothing was sent. */
+        /** The request exceeds a limit of this client. Nothing was sent. */
         INVALID,
-        /** The thread that waited in {@link BlockingClient} was interrupted. */
+        /** The thread was interrupted while it was waiting in {@link BlockingClient}. */
         INTERRUPTED,
-        /** The client is closed; nothing was sent. */
+        /** The client is closed. Nothing was sent. */
         CLOSED,
-        /** The reply cannot be understood. */
+        /** The reply is malformed, or does not match the request. */
         MALFORMED
     }
 
@@ -60,8 +64,8 @@ public final class WalrusClientException extends RuntimeException {
     }
 
     /**
-     * A request that was never sent: a retry cannot make a duplicate; whether it makes sense, the
-     * kind tells.
+     * Creates the exception for a request that was never sent. A retry cannot create a duplicate,
+     * so {@link #mayRetry()} depends only on whether the kind of failure is transient.
      */
     public static WalrusClientException notSent(
             Kind kind, String message, @Nullable Throwable cause) {
@@ -73,7 +77,10 @@ public final class WalrusClientException extends RuntimeException {
         return new WalrusClientException(kind, null, mayRetry, false, message, cause);
     }
 
-    /** A request that was sent and has no reply, for other transports. */
+    /**
+     * Creates the exception for a request that was sent but got no reply. This method is meant for
+     * implementations of {@link CommandTransport}.
+     */
     public static WalrusClientException sent(
             Kind kind, Command command, String message, Throwable cause) {
         Verb.Effect effect = command.verb().effect();
@@ -135,12 +142,12 @@ public final class WalrusClientException extends RuntimeException {
                 null);
     }
 
-    /** What went wrong. */
+    /** Returns the type of failure. */
     public Kind kind() {
         return kind;
     }
 
-    /** The server's code, for {@link Kind#REFUSED}. */
+    /** Returns the server's error code, which is present only for {@link Kind#REFUSED}. */
     public Optional<ErrorCode> errorCode() {
         return Optional.ofNullable(errorCode);
     }
@@ -163,12 +170,12 @@ public final class WalrusClientException extends RuntimeException {
         return mayRetry(failure) || mayHaveHappened(failure);
     }
 
-    /** Sending the same request again makes sense and makes no duplicate. */
+    /** Returns true if sending the same request again may succeed and cannot create a duplicate. */
     public boolean mayRetry() {
         return mayRetry;
     }
 
-    /** The change asked for may be in the log, or may still get there. */
+    /** Returns true if the request may have taken effect, or may still do so. */
     public boolean mayHaveHappened() {
         return mayHaveHappened;
     }

@@ -7,13 +7,16 @@ import io.walrus.protocol.FrameParser;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How a client connects, waits and holds back. Read once, when the client is created. */
+/**
+ * Options for a {@link WalrusClient}: its addresses, timeouts and limits. The client copies them
+ * when it is created, so later changes have no effect on it.
+ */
 public final class WalrusClientOptions {
 
-    /** The port of an address that names none. */
+    /** The port that is used if an address does not include one. */
     public static final int DEFAULT_PORT = 8080;
 
-    /** The address of a client that was given none. */
+    /** The address that is used if none is set. */
     public static final String DEFAULT_ADDRESS = "127.0.0.1:" + DEFAULT_PORT;
 
     private List<String> addresses = List.of(DEFAULT_ADDRESS);
@@ -31,23 +34,24 @@ public final class WalrusClientOptions {
     private boolean straightToLeaders = true;
     private NetClientOptions net = new NetClientOptions();
 
-    /** The defaults. */
+    /** Creates the default options. */
     public WalrusClientOptions() {}
 
     /**
-     * Reads {@link #toJson()}; what is missing keeps its default, a key that is no option is
-     * refused.
+     * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     *
+     * @throws IllegalArgumentException if a key is unknown or a value is invalid
      */
     public WalrusClientOptions(JsonObject json) {
         OptionsFormat.CLIENT.read(json, this);
     }
 
-    /** All options, the token included: handle the text like one. */
+    /** Returns the options as JSON. The result includes the token, so treat it as a secret. */
     public JsonObject toJson() {
         return OptionsFormat.CLIENT.write(this);
     }
 
-    /** A copy, which later changes of the other do not touch. */
+    /** Creates a copy of the given options. */
     public WalrusClientOptions(WalrusClientOptions other) {
         addresses = other.addresses;
         connectTimeoutMillis = other.connectTimeoutMillis;
@@ -66,27 +70,35 @@ public final class WalrusClientOptions {
     }
 
     /**
-     * How connections are made, TLS included: {@code setSsl(true)} and whom to trust. The connect
-     * time-out comes from {@link #getConnectTimeoutMillis()}. Default: plain TCP.
+     * Returns the options for TCP connections. Their connect timeout is overridden by {@link
+     * #getConnectTimeoutMillis()}. The default is plain TCP without TLS.
      */
     public NetClientOptions getNetClientOptions() {
         return net;
     }
 
-    /** See {@link #getNetClientOptions()}. */
+    /**
+     * Sets the options for TCP connections to a copy of the given ones. To use TLS, call {@code
+     * setSsl(true)} on them and configure the trusted certificates.
+     */
     public WalrusClientOptions setNetClientOptions(NetClientOptions netClientOptions) {
         this.net = new NetClientOptions(netClientOptions);
         return this;
     }
 
-    /** Where to connect: the first that is reachable is used. Default {@value #DEFAULT_ADDRESS}. */
+    /**
+     * Returns the addresses of the nodes. The client connects to the first one that is reachable.
+     * The default is {@value #DEFAULT_ADDRESS}.
+     */
     public List<String> getAddresses() {
         return addresses;
     }
 
     /**
-     * Takes addresses of the form {@code host}, {@code host:port} or {@code [v6]:port}, in order of
-     * preference.
+     * Sets the addresses of the nodes, in order of preference. Each has the form {@code host},
+     * {@code host:port} or {@code [IPv6]:port}.
+     *
+     * @throws IllegalArgumentException if the list is empty or an address is invalid
      */
     public WalrusClientOptions setAddresses(List<String> addresses) {
         if (addresses.isEmpty()) {
@@ -98,7 +110,7 @@ public final class WalrusClientOptions {
         return this;
     }
 
-    /** Takes one or more addresses split by commas. */
+    /** Sets the addresses of the nodes from a comma-separated list. */
     public WalrusClientOptions setAddresses(String commaSeparated) {
         List<String> parts = new ArrayList<>();
         for (String part : commaSeparated.split(",", -1)) {
@@ -107,40 +119,46 @@ public final class WalrusClientOptions {
         return setAddresses(parts);
     }
 
-    /** How long one address may take to accept, in milliseconds. Default 3,000. */
+    /** Returns the timeout for connecting to one address, in milliseconds. The default is 3,000. */
     public int getConnectTimeoutMillis() {
         return connectTimeoutMillis;
     }
 
-    /** See {@link #getConnectTimeoutMillis()}; at least 1. */
+    /** Sets the timeout for connecting to one address, in milliseconds. It must be at least 1. */
     public WalrusClientOptions setConnectTimeoutMillis(int connectTimeoutMillis) {
         this.connectTimeoutMillis = atLeastOne("connectTimeoutMillis", connectTimeoutMillis);
         return this;
     }
 
     /**
-     * How long a request may take from the call to the reply, waiting for a connection included.
-     * Default 10,000.
+     * Returns the request timeout in milliseconds. It runs from the call to the reply, and includes
+     * any wait for a connection. The default is 10,000.
      */
     public int getRequestTimeoutMillis() {
         return requestTimeoutMillis;
     }
 
-    /** See {@link #getRequestTimeoutMillis()}; at least 1. */
+    /**
+     * Sets the {@linkplain #getRequestTimeoutMillis() request timeout} in milliseconds. It must be
+     * at least 1.
+     */
     public WalrusClientOptions setRequestTimeoutMillis(int requestTimeoutMillis) {
         this.requestTimeoutMillis = atLeastOne("requestTimeoutMillis", requestTimeoutMillis);
         return this;
     }
 
     /**
-     * How often all addresses are tried before waiting requests fail; 0, the default: until their
-     * time is up.
+     * Returns how many times the client tries every address before it fails the waiting requests.
+     * The default is 0, which keeps trying until the requests time out.
      */
     public int getConnectRoundsMax() {
         return connectRoundsMax;
     }
 
-    /** See {@link #getConnectRoundsMax()}; at least 0. */
+    /**
+     * Sets the maximum number of {@linkplain #getConnectRoundsMax() rounds of connection attempts}.
+     * It must not be negative.
+     */
     public WalrusClientOptions setConnectRoundsMax(int connectRoundsMax) {
         if (connectRoundsMax < 0) {
             throw new IllegalArgumentException(
@@ -151,66 +169,80 @@ public final class WalrusClientOptions {
     }
 
     /**
-     * The shortest pause between two rounds of connecting; it doubles with each, with jitter.
-     * Default 50.
+     * Returns the initial pause between rounds of connection attempts, in milliseconds. The pause
+     * doubles with each round, and has random jitter. The default is 50.
      */
     public int getReconnectPauseMillisMin() {
         return reconnectPauseMillisMin;
     }
 
-    /** See {@link #getReconnectPauseMillisMin()}; at least 1. */
+    /**
+     * Sets the initial pause between rounds of connection attempts, in milliseconds. It must be at
+     * least 1.
+     */
     public WalrusClientOptions setReconnectPauseMillisMin(int reconnectPauseMillisMin) {
         this.reconnectPauseMillisMin =
                 atLeastOne("reconnectPauseMillisMin", reconnectPauseMillisMin);
         return this;
     }
 
-    /** The longest pause between two rounds of connecting. Default 2,000. */
+    /**
+     * Returns the maximum pause between rounds of connection attempts, in milliseconds. The default
+     * is 2,000.
+     */
     public int getReconnectPauseMillisMax() {
         return reconnectPauseMillisMax;
     }
 
-    /** See {@link #getReconnectPauseMillisMax()}; at least 1. */
+    /**
+     * Sets the maximum pause between rounds of connection attempts, in milliseconds. It must be at
+     * least 1.
+     */
     public WalrusClientOptions setReconnectPauseMillisMax(int reconnectPauseMillisMax) {
         this.reconnectPauseMillisMax =
                 atLeastOne("reconnectPauseMillisMax", reconnectPauseMillisMax);
         return this;
     }
 
-    /** The most requests on the wire without a reply; more wait in the client. Default 4,096. */
+    /**
+     * Returns the maximum number of requests in flight. Further requests are queued in the client.
+     * The default is 4,096.
+     */
     public int getInFlightMax() {
         return inFlightMax;
     }
 
-    /** See {@link #getInFlightMax()}; at least 1. */
+    /** Sets the maximum number of requests in flight. It must be at least 1. */
     public WalrusClientOptions setInFlightMax(int inFlightMax) {
         this.inFlightMax = atLeastOne("inFlightMax", inFlightMax);
         return this;
     }
 
     /**
-     * The most requests without an answer, those on the wire included; one more fails at once.
-     * Default 65,536.
+     * Returns the maximum number of pending requests, whether queued or in flight. Further requests
+     * fail immediately with {@link WalrusClientException.Kind#OVERLOADED OVERLOADED}. The default
+     * is 65,536.
      */
     public int getPendingMax() {
         return pendingMax;
     }
 
-    /** See {@link #getPendingMax()}; at least 1. */
+    /** Sets the maximum number of pending requests. It must be at least 1. */
     public WalrusClientOptions setPendingMax(int pendingMax) {
         this.pendingMax = atLeastOne("pendingMax", pendingMax);
         return this;
     }
 
     /**
-     * The most bytes in requests without an answer; more fail at once, but one always passes.
-     * Default 64 MiB.
+     * Returns the maximum total size of pending requests, in bytes. A request that would exceed it
+     * fails immediately with {@link WalrusClientException.Kind#OVERLOADED OVERLOADED}, unless no
+     * other request is pending. The default is 64 MiB.
      */
     public long getPendingBytesMax() {
         return pendingBytesMax;
     }
 
-    /** See {@link #getPendingBytesMax()}; at least 1. */
+    /** Sets the maximum total size of pending requests, in bytes. It must be at least 1. */
     public WalrusClientOptions setPendingBytesMax(long pendingBytesMax) {
         if (pendingBytesMax < 1) {
             throw new IllegalArgumentException(
@@ -220,15 +252,15 @@ public final class WalrusClientOptions {
         return this;
     }
 
-    /**
-     * The longest request body, in bytes; as high as the server's own limit, or lower. Default 1
-     * MiB.
-     */
+    /** Returns the maximum size of a request body, in bytes. The default is 1 MiB. */
     public int getFrameBytesMax() {
         return frameBytesMax;
     }
 
-    /** See {@link #getFrameBytesMax()}; 1 to {@link FrameParser#FRAME_BYTES_MAX_CEILING}. */
+    /**
+     * Sets the maximum size of a request body, from 1 to {@link
+     * FrameParser#FRAME_BYTES_MAX_CEILING} bytes. It should not exceed the server's own limit.
+     */
     public WalrusClientOptions setFrameBytesMax(int frameBytesMax) {
         if (frameBytesMax < 1 || frameBytesMax > FrameParser.FRAME_BYTES_MAX_CEILING) {
             throw new IllegalArgumentException(
@@ -241,42 +273,49 @@ public final class WalrusClientOptions {
         return this;
     }
 
-    /** What each connection shows first; empty, the default, for servers that want none. */
+    /**
+     * Returns the token that authenticates each connection. The default is an empty string, for
+     * servers that do not require a token.
+     */
     public String getToken() {
         return token;
     }
 
-    /** See {@link #getToken()}. */
+    /** Sets the token that authenticates each connection. */
     public WalrusClientOptions setToken(String token) {
         this.token = token;
         return this;
     }
 
     /**
-     * Whether an append whose reply was lost is sent again until its time is up, and stored once
-     * all the same. Default true. If not, it fails and may have happened.
+     * Returns whether appends are idempotent. If so, an append whose reply is lost is resent until
+     * it times out, and is stored only once. Otherwise, it fails and may or may not have been
+     * stored. The default is true.
      */
     public boolean isStoredOnce() {
         return storedOnce;
     }
 
-    /** See {@link #isStoredOnce()}. */
+    /** Sets whether appends are {@linkplain #isStoredOnce() idempotent}. */
     public WalrusClientOptions setStoredOnce(boolean storedOnce) {
         this.storedOnce = storedOnce;
         return this;
     }
 
     /**
-     * Whether appends that are stored once go straight to the node that leads their topic, over a
-     * connection of its own to the address that the cluster gives for it ({@code
-     * --client-advertise}). Default true; a node that cannot be reached there is written to through
-     * the addresses given here.
+     * Returns whether idempotent appends are sent directly to the node that leads their topic. The
+     * client opens a separate connection to the address that this node advertises ({@code
+     * --client-advertise}). If that address is unreachable, it falls back to {@link
+     * #getAddresses()}. The default is true.
      */
     public boolean isStraightToLeaders() {
         return straightToLeaders;
     }
 
-    /** See {@link #isStraightToLeaders()}. */
+    /**
+     * Sets whether idempotent appends are sent {@linkplain #isStraightToLeaders() directly to the
+     * leader}.
+     */
     public WalrusClientOptions setStraightToLeaders(boolean straightToLeaders) {
         this.straightToLeaders = straightToLeaders;
         return this;

@@ -1,9 +1,11 @@
 /**
- * The client: one interface whose verbs return futures, and the connection under it.
+ * The Walrus client for Vert.x. Start with {@link io.walrus.client.WalrusClient}.
  *
- * <p>Entry point: {@link io.walrus.client.WalrusClient}. Callable from any thread; a future
- * completes on the Vert.x context of its caller, or, where the caller has none, on the connection's
- * event loop, which must never be blocked. Nothing here blocks, reads the environment, or sends a
- * request other than a numbered append twice by itself.
+ * <p>The client may be called from any thread. A future completes on the caller's Vert.x context.
+ * If the caller has none, it completes on the client's event loop, which must not be blocked. Only
+ * {@link io.walrus.client.BlockingClient} blocks the calling thread, and nothing in this package
+ * reads environment variables. The client resends idempotent appends automatically, and streams and
+ * workers retry transient failures. Any other request is retried only if the application sends it
+ * again.
  */
 package io.walrus.client;

@@ -6,28 +6,28 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A well-formed request. Its {@link #verb()} tells the kind, so that a switch over it is complete.
+ * A well-formed request. Switch on {@link #verb()} to handle every type of command.
  *
- * <p>Names are checked by the constructors ({@link TopicName}), numbers too; what breaks a rule is
- * an {@link IllegalArgumentException}. Offsets are 0-based within their segment; segments count
- * from 1. No {@code toString} shows payload bytes or tokens.
+ * <p>The constructors validate names (see {@link TopicName}) and numbers, and throw an {@link
+ * IllegalArgumentException} for an invalid one. Segments are numbered from 1, and offsets start at
+ * 0 in each segment. {@code toString} never includes payloads or tokens.
  */
 public sealed interface Command extends Request {
 
-    /** The most entries in one batch, either way. */
+    /** The maximum number of entries in a request or a reply. */
     int BATCH_ENTRIES_MAX = 2_000;
 
-    /** The word on the wire, one for each of the records here. */
+    /** Returns the verb that identifies this command on the wire. */
     default Verb verb() {
         return VerbIndex.of(this);
     }
 
-    /** The entries that the request carries; most carry none. */
+    /** Returns the entries in this request, or an empty list if it has none. */
     default List<Buffer> entries() {
         return List.of();
     }
 
-    /** The bytes of all its entries. */
+    /** Returns the total size of the entries, in bytes. */
     default long entryBytes() {
         long bytes = 0;
         for (Buffer entry : entries()) {
@@ -36,29 +36,29 @@ public sealed interface Command extends Request {
         return bytes;
     }
 
-    /** How long the server may hold the request while it has no entry for it. */
+    /** Returns how long the server may wait for an entry before it replies, in milliseconds. */
     default int waitMillis() {
         return 0;
     }
 
-    /** This request without the prefix of {@link PinnedCommand}. */
+    /** Returns this request without the prefix of a {@link PinnedCommand}. */
     default Command unpinned() {
         return this;
     }
 
-    /** Every command that speaks of one topic, and can be routed by it. */
+    /** A command that applies to one topic and can be routed by it. */
     sealed interface OnTopic extends Command {
-        /** The topic's name, checked. */
+        /** Returns the name of the topic. */
         String topic();
     }
 
-    /** Every command about a group of a topic: see {@link GroupCommand}. */
+    /** A command about the groups of a topic. See {@link GroupCommand}. */
     non-sealed interface OnGroup extends OnTopic {}
 
-    /** A request behind a prefix: see {@link PinnedCommand}. */
+    /** A command with a prefix. See {@link PinnedCommand}. */
     non-sealed interface Prefixed extends OnTopic {}
 
-    /** Creates the topic, or finds that it exists; {@code OK} both times. */
+    /** Creates a topic. The reply is {@code OK} even if the topic already exists. */
     record Register(String topic) implements OnTopic {
         public Register {
             TopicName.check(topic);
@@ -66,7 +66,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Appends one entry, which may be empty; answered by {@code OK} once it is stored as promised.
+     * Appends an entry, which may be empty. The reply is {@code OK} once the entry is as durable as
+     * the node is configured to make it.
      */
     record Put(String topic, Buffer payload) implements OnTopic {
         public Put {
@@ -84,24 +85,24 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Takes the next entry under the topic's shared cursor, which moves on. */
+    /** Returns the entry at the topic's shared cursor and advances the cursor. */
     record Get(String topic) implements OnTopic {
         public Get {
             TopicName.check(topic);
         }
     }
 
-    /** Asks how the topic stands, as JSON. */
+    /** Returns the state of a topic as JSON. */
     record State(String topic) implements OnTopic {
         public State {
             TopicName.check(topic);
         }
     }
 
-    /** Asks how the cluster stands, as JSON. */
+    /** Returns the state of the node and its cluster as JSON. */
     record Metrics() implements Command {}
 
-    /** Reads one entry by its place; no cursor moves. */
+    /** Returns the entry at a place without moving any cursor. */
     record Fetch(String topic, int segment, long offset) implements OnTopic {
         public Fetch {
             TopicName.check(topic);
@@ -110,7 +111,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Like {@link Put}, and answered with the place of the entry. */
+    /** Appends an entry like {@link Put}, and returns its place. */
     record Append(String topic, Buffer payload) implements OnTopic {
         public Append {
             TopicName.check(topic);
@@ -128,8 +129,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Like {@link Append}, and refused unless that segment is the open one: what nodes send each
-     * other, so that a late request never lands behind its successors.
+     * Appends an entry like {@link Append}, but fails unless the given segment is open. Nodes use
+     * this to forward appends, so that a delayed request cannot be stored out of order.
      */
     record AppendTo(String topic, int segment, Buffer payload) implements OnTopic {
         public AppendTo {
@@ -149,8 +150,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Appends 1 to {@value #BATCH_ENTRIES_MAX} entries, all or nothing; answered with the place of
-     * the first.
+     * Appends 1 to {@value #BATCH_ENTRIES_MAX} entries atomically, and returns the place of the
+     * first.
      */
     record AppendBatch(String topic, List<Buffer> entries) implements OnTopic {
         public AppendBatch {
@@ -166,8 +167,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Like {@link AppendBatch}, and refused unless that segment is the open one: what nodes send
-     * each other, so that a late batch never lands behind its successors.
+     * Appends entries like {@link AppendBatch}, but fails unless the given segment is open. Nodes
+     * use this to forward batches, so that a delayed request cannot be stored out of order.
      */
     record BatchTo(String topic, int segment, List<Buffer> entries) implements OnTopic {
         public BatchTo {
@@ -184,12 +185,14 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Appends 1 to {@value #BATCH_ENTRIES_MAX} numbered entries to exactly that segment, all or
-     * nothing; answered with the place of the first. Entries that the segment has already under
-     * that producer and sequence are not written again: the answer is their place.
+     * Appends 1 to {@value #BATCH_ENTRIES_MAX} numbered entries atomically to the given segment,
+     * and returns the place of the first. The request is idempotent: if the segment already has
+     * entries with this producer and sequence number, their place is returned and nothing is
+     * written.
      *
-     * @param producer who numbers the entries, from 0
-     * @param sequence the first entry's number, from 0; the others' follow it
+     * @param producer the id of the producer that numbers the entries, at least 0
+     * @param sequence the sequence number of the first entry, at least 0. The other entries are
+     *     numbered consecutively.
      */
     record AppendNumbered(
             String topic, int segment, long producer, long sequence, List<Buffer> entries)
@@ -210,7 +213,10 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Asks where a sealed segment has the entry of that producer and sequence, if it has it. */
+    /**
+     * Returns the place of the entry with the given producer and sequence number in a sealed
+     * segment, or {@code EMPTY} if the segment does not have it.
+     */
     record Find(String topic, int segment, long producer, long sequence) implements OnTopic {
         public Find {
             TopicName.check(topic);
@@ -221,8 +227,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Reads entries from a place on, until their payloads reach {@code maxBytes}; at least one if
-     * there is one.
+     * Returns entries from a place, up to {@code maxBytes} of payload. If there are entries, at
+     * least one is returned.
      */
     record Read(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public Read {
@@ -234,8 +240,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Reads entries of one segment, each behind the time at which it was appended (i64, big-endian,
-     * milliseconds since 1970).
+     * Returns entries from one segment, each prefixed with the time of its append as a big-endian
+     * i64, in milliseconds since 1970.
      */
     record ReadTimed(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public ReadTimed {
@@ -246,7 +252,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Looks at the next entry under the shared cursor, which stays. */
+    /** Returns the entry at the shared cursor without advancing the cursor. */
     record Peek(String topic) implements OnTopic {
         public Peek {
             TopicName.check(topic);
@@ -254,8 +260,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Like many {@link Get} at once: takes entries until one of the limits is reached; at least one
-     * if there is one.
+     * Returns several entries like {@link Get}, up to {@code maxEntries} entries and {@code
+     * maxBytes} of payload. If there are unread entries, at least one is returned.
      */
     record GetBatch(String topic, int maxEntries, int maxBytes) implements OnTopic {
         public GetBatch {
@@ -266,9 +272,9 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Like {@link GetBatch}, for clients that want to know what they missed. The first entry of the
-     * reply is a number (i64, big-endian): how many entries retention removed before the others,
-     * unread.
+     * Returns entries like {@link GetBatch}, and reports how many were missed. The first entry of
+     * the reply is a big-endian i64: the number of unread entries that retention removed before the
+     * returned ones.
      */
     record GetCounted(String topic, int maxEntries, int maxBytes) implements OnTopic {
         public GetCounted {
@@ -278,7 +284,10 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Asks for the position of a named cursor; a new one is at the first retained entry. */
+    /**
+     * Returns the place of a named cursor. A cursor that was never committed is at the first
+     * retained entry.
+     */
     record Cursor(String topic, String name) implements OnTopic {
         public Cursor {
             TopicName.check(topic);
@@ -286,7 +295,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Lists the topic's named cursors and where they stand, as a JSON object. */
+    /** Returns the topic's named cursors and their places as a JSON object. */
     record Cursors(String topic) implements OnTopic {
         public Cursors {
             TopicName.check(topic);
@@ -294,8 +303,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Moves a named cursor forward to a place: the next entry its reader wants. Going back is
-     * refused.
+     * Moves a named cursor forward to the place of the next entry to read. An earlier place fails
+     * with {@code CURSOR_BACK}.
      */
     record Commit(String topic, String name, int segment, long offset) implements OnTopic {
         public Commit {
@@ -307,8 +316,9 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Moves a named cursor from where it stands to any other place, back as well: its reader gets
-     * again what it has had. Refused if it stands elsewhere, so that a repeat does no harm.
+     * Moves a named cursor from one place to another, in either direction. After a move backward,
+     * the entries in between are redelivered. The request fails with {@code CURSOR_MOVED} if the
+     * cursor is at neither place, so it is safe to repeat.
      */
     record Seek(String topic, String name, int segment, long offset, int toSegment, long toOffset)
             implements OnTopic {
@@ -323,8 +333,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Moves the shared cursor forward to a place, for good; segment 0 offset 0 stands for the first
-     * entry that is still there. Going back is refused.
+     * Moves the shared cursor forward permanently. Segment 0 with offset 0 stands for the first
+     * entry that still exists. An earlier place fails with {@code CURSOR_BACK}.
      */
     record Skip(String topic, int segment, long offset) implements OnTopic {
         public Skip {
@@ -332,16 +342,16 @@ public sealed interface Command extends Request {
             Range.segmentOrHeld(segment, offset);
         }
 
-        /** Whether it moves over what is gone, and no further. */
+        /** Returns true if this request skips only entries that no longer exist. */
         public boolean isToNextHeld() {
             return segment == 0;
         }
     }
 
-    /** Lists the topics, as a JSON array of names. */
+    /** Returns the names of the topics as a JSON array. */
     record Topics() implements Command {}
 
-    /** Removes the topic and everything in it, for good. */
+    /** Deletes a topic and all its entries. They cannot be recovered. */
     record Delete(String topic) implements OnTopic {
         public Delete {
             TopicName.check(topic);
@@ -349,8 +359,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Waits until there is something at a place, or the segment was sealed there; segment 0 offset
-     * 0 stands for the shared cursor. Holds back every later reply of the connection meanwhile.
+     * Waits until there is an entry at a place, or the segment is sealed there. Segment 0 with
+     * offset 0 stands for the shared cursor. The wait delays all later replies on the connection.
      */
     record Wait(String topic, int segment, long offset, int timeoutMillis) implements OnTopic {
         public Wait {
@@ -364,17 +374,18 @@ public sealed interface Command extends Request {
             return timeoutMillis;
         }
 
-        /** Whether the place waited for is that of the shared cursor. */
+        /** Returns true if this request waits at the shared cursor. */
         public boolean isAtSharedCursor() {
             return segment == 0;
         }
     }
 
     /**
-     * Asks for the first place whose entry was appended at or after a time; the end of the topic if
-     * there is none yet.
+     * Returns the place of the first entry that was appended at or after a time, or the end of the
+     * topic if there is none.
      *
-     * @param epochMillis since 1970, by the clock of the node that appended
+     * @param epochMillis the time in milliseconds since 1970, according to the clock of the node
+     *     that appended the entry
      */
     record PlaceAt(String topic, long epochMillis) implements OnTopic {
         public PlaceAt {
@@ -384,8 +395,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Like {@link PlaceAt} within one segment, whose end is answered if it has no such entry: what
-     * nodes ask each other.
+     * Searches one segment like {@link PlaceAt}, and returns the end of that segment if there is no
+     * such entry. This request is used between nodes.
      */
     record PlaceIn(String topic, int segment, long epochMillis) implements OnTopic {
         public PlaceIn {
@@ -395,12 +406,12 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Asks the server what it is and what it serves, as JSON. */
+    /** Returns the server's identity and capabilities as JSON. */
     record Hello() implements Command {}
 
     /**
-     * Shows the connection's token; asked of servers that want one, before anything else but {@link
-     * Hello}.
+     * Authenticates the connection with a token. If the server requires tokens, only {@link Hello}
+     * may precede this request.
      */
     record Auth(String token) implements Command {
         public Auth {
@@ -415,7 +426,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Seals the topic's open segment, whatever is in it, and opens the next one. */
+    /** Seals the topic's open segment and opens the next one. An empty segment stays open. */
     record Roll(String topic) implements OnTopic {
         public Roll {
             TopicName.check(topic);
@@ -423,11 +434,12 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Sets what the topic's shared cursor promises about a node that dies.
+     * Sets the read rule of the topic's shared cursor, which determines what happens to the cursor
+     * if a node fails.
      *
-     * @param rule {@code at-most-once}, {@code at-least-once}, or {@code as-node}: what each node
-     *     was told at its start. The first is kept and sent as {@code strictly-at-once}, its
-     *     released name, because servers of every version take that one.
+     * @param rule {@code at-most-once}, {@code at-least-once}, or {@code as-node} to use each
+     *     node's own setting. {@code at-most-once} is stored and sent under its older name, {@code
+     *     strictly-at-once}, which every server version accepts.
      */
     record Reads(String topic, String rule) implements OnTopic {
         public Reads {
@@ -436,16 +448,20 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Hands over what the node leads; it leads nothing until {@link Undrain} or a restart. */
+    /**
+     * Makes the receiving node hand over the segments that it leads. It gets no new ones until
+     * {@link Undrain} or a restart.
+     */
     record Drain() implements Command {}
 
-    /** Ends what {@link Drain} began: the asked node may be given segments again. */
+    /** Reverses {@link Drain}, so that the receiving node may lead segments again. */
     record Undrain() implements Command {}
 
     /**
-     * Has the asked node hand over all that it leads, leave the cluster and stop.
+     * Makes the receiving node hand over its segments, leave the cluster and stop.
      *
-     * @param force also if entries become unreadable because this node alone holds them
+     * @param force whether to leave even if no other node has some of the entries, which then
+     *     become unreadable
      */
     record Leave(boolean force) implements Command {
 
@@ -456,10 +472,11 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Has the cluster forget another node, which is gone for good.
+     * Removes a dead node from the cluster permanently.
      *
-     * @param node its id, from 1
-     * @param force also if entries cannot be read any more because only that node held them
+     * @param node the id of the node, at least 1
+     * @param force whether to remove the node even if no other node has some of its entries, which
+     *     then become unreadable
      */
     record Remove(int node, boolean force) implements Command {
         public Remove {
@@ -473,8 +490,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Sets how many replicas the topic's segments are to have, from the next one on; older ones are
-     * copied in the background. 0: as many as the cluster says.
+     * Sets the number of replicas for a topic, or selects the cluster's default with 0. The number
+     * applies from the next segment, and existing segments are copied in the background.
      */
     record Replicas(String topic, int replicas) implements OnTopic {
         public Replicas {
@@ -483,7 +500,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** The same for all topics that have no number of their own. */
+    /** Sets the number of replicas for all topics that have no setting of their own. */
     record Factor(int replicas) implements Command {
         public Factor {
             Range.replicas(1, replicas);
@@ -491,8 +508,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Sets how much of the topic is kept; empty: as much as the cluster says. What is beyond that
-     * is removed for good within a minute.
+     * Sets the retention rule of a topic, or selects the cluster's rule if {@code rule} is empty.
+     * Segments that exceed the rule are removed within a minute, and cannot be recovered.
      */
     record Keep(String topic, Optional<Retention> rule) implements OnTopic {
         public Keep {
@@ -501,14 +518,14 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** The same for all topics that have no rule of their own. */
+    /** Sets the retention rule for all topics that have none of their own. */
     record KeepAll(Retention rule) implements Command {
         public KeepAll {
             Objects.requireNonNull(rule, "rule");
         }
     }
 
-    /** Asks what such a rule would remove from the topic now; removes nothing. */
+    /** Reports what a retention rule would remove from the topic now, without removing anything. */
     record Excess(String topic, Optional<Retention> rule) implements OnTopic {
         public Excess {
             TopicName.check(topic);
@@ -516,7 +533,9 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Asks a node how much it has of each segment of a topic. */
+    /**
+     * Returns the size of each segment of a topic of which the receiving node has a complete copy.
+     */
     record Sizes(String topic) implements OnTopic {
         public Sizes {
             TopicName.check(topic);
@@ -524,12 +543,12 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Entries of an open segment, from its leader to a replica. Answered by how many entries of the
-     * segment the replica has stored in a row.
+     * Sends entries of an open segment from its leader to a follower. The reply gives the number of
+     * consecutive entries of the segment that the follower has stored.
      *
-     * @param epoch the epoch under which the leader writes
-     * @param offset the first one's
-     * @param entries as {@link Raw} returns them
+     * @param epoch the leader's epoch
+     * @param offset the offset of the first entry
+     * @param entries the entries, in the format that {@link Raw} returns
      */
     record Store(String topic, int segment, long epoch, long offset, List<Buffer> entries)
             implements OnTopic {
@@ -548,7 +567,10 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Where the topic's shared cursor stands, from the leader of the open segment to a replica. */
+    /**
+     * Sends the place of the topic's shared cursor from the leader of the open segment to a
+     * follower.
+     */
     record StoreCursor(String topic, int segment, long epoch, int cursorSegment, long cursorOffset)
             implements OnTopic {
         public StoreCursor {
@@ -560,8 +582,9 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Has a replica take nothing more from the leader that wrote the segment before that epoch.
-     * Answered by {@code count}, {@code cursorSegment} and {@code cursorOffset}: what it has.
+     * Stops a replica from accepting writes to the segment from a leader of an earlier epoch. The
+     * reply describes the replica with {@code count}, {@code cursorSegment} and {@code
+     * cursorOffset}.
      */
     record Fence(String topic, int segment, long epoch) implements OnTopic {
         public Fence {
@@ -571,9 +594,9 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Has a node copy a segment that takes no more entries from another one, up to that count.
-     * Answered by OK when it has so many entries or more and takes no other ones. Before, it
-     * refuses, goes on copying, and can be asked again.
+     * Makes the receiving node copy the first {@code count} entries of a closed segment from
+     * another node. The reply is {@code OK} once the node has at least that many entries and
+     * accepts no more. Until then, the request fails while the copy continues, and can be repeated.
      */
     record Copy(String topic, int segment, long count, int node) implements OnTopic {
         public Copy {
@@ -585,8 +608,9 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Entries of a segment as the log keeps them, whether they may be read yet or not, each behind
-     * the time at which it was appended (i64, big-endian, milliseconds since 1970).
+     * Returns entries of a segment as they are stored in the log, including those that are not
+     * readable by clients yet. Each is prefixed with the time of its append as a big-endian i64, in
+     * milliseconds since 1970.
      */
     record Raw(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public Raw {

@@ -4,20 +4,23 @@ import io.vertx.core.buffer.Buffer;
 import java.util.Locale;
 
 /**
- * Reads one body as a {@link Command}, or refuses it in words that say what was expected, what came
- * and what to do.
+ * Parses the body of a frame as a {@link Command}. For invalid input it never throws, but returns a
+ * refusal that says what was expected and what was found.
  *
- * <p>Keeps the names it has seen, so it belongs to one connection and one thread. Never throws for
- * any bytes.
+ * <p>A parser caches the names that it has seen, so it must be used by one connection and one
+ * thread.
  */
 public final class CommandParser {
 
     private final TopicCache names = new TopicCache();
 
-    /** A parser that has seen no names yet. */
+    /** Creates a parser. */
     public CommandParser() {}
 
-    /** Reads {@code [start, end)}, {@code start < end}; payloads are slices of {@code bytes}. */
+    /**
+     * Parses the bytes in {@code [start, end)}, which must not be empty. Payloads in the result are
+     * slices of {@code bytes}.
+     */
     public Request parse(Buffer bytes, int start, int end) {
         Verb verb = VerbIndex.ofKey(verbKey(bytes, start, end));
         Words words = new Words(bytes, start, end);

@@ -1,6 +1,6 @@
 package io.walrus.protocol;
 
-/** A whole frame whose body is not a command; the connection goes on. */
+/** A complete frame whose body is not a valid command. The connection stays open. */
 public record CommandRefused(ErrorCode code, String message) implements Refusal {
 
     @Override

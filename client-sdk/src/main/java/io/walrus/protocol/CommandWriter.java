@@ -2,10 +2,13 @@ package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
 
-/** Writes commands as frames, many into one buffer; keeps no state, so any thread may call it. */
+/**
+ * Encodes commands as frames. Several frames can be appended to one buffer. This class is stateless
+ * and may be called from any thread.
+ */
 public final class CommandWriter {
 
-    /** No command without payloads or a token has a longer body, in bytes. */
+    /** The maximum body size of a command that has no payloads and no token, in bytes. */
     public static final int SMALL_BODY_BYTES_MAX = 512;
 
     /** The verb, six spaces, an int, two longs and the count of a batch. */
@@ -18,7 +21,7 @@ public final class CommandWriter {
 
     private CommandWriter() {}
 
-    /** Appends the command's frame to {@code out}; payload bytes are copied. */
+    /** Appends the command's frame to {@code out}. Payloads are copied. */
     public static void append(Buffer out, Command command) {
         int at = out.length();
         out.appendIntLE(0);
@@ -35,8 +38,9 @@ public final class CommandWriter {
     }
 
     /**
-     * Like {@link #append(Buffer, Command)}, but asks for the {@linkplain FrameParser#MARGIN_BYTES
-     * margin} if the body exceeds the server's limit and the command may use it.
+     * Appends the command's frame like {@link #append(Buffer, Command)}, but requests the
+     * {@linkplain FrameParser#MARGIN_BYTES margin} if the body exceeds the server's limit and the
+     * command may use it.
      */
     public static void append(Buffer out, Command command, int frameBytesMax) {
         int at = out.length();
@@ -48,8 +52,8 @@ public final class CommandWriter {
     }
 
     /**
-     * How far the command may exceed the frame limit, in bytes. Only the commands with which stored
-     * entries are imported, forwarded and replicated have a margin.
+     * Returns the number of bytes by which the command may exceed the frame limit. Only the
+     * commands that import, forward or replicate stored entries have a margin.
      */
     public static int marginBytes(Command command) {
         Verb verb = command.verb();
@@ -62,8 +66,8 @@ public final class CommandWriter {
     }
 
     /**
-     * How long the command's body is, at most, in bytes: what a client holds against the limit
-     * before it sends.
+     * Returns an upper bound for the size of the command's body, in bytes. A client compares it
+     * with the frame limit before it sends the command.
      */
     public static long bodyBytesMax(Command command) {
         if (command instanceof Command.Put || command instanceof Command.Append) {

@@ -3,18 +3,20 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * Takes what a {@link FrameParser} finds, in order, on the thread that called it. Must not throw.
+ * Receives the frames that a {@link FrameParser} finds, in order, on the thread that called the
+ * parser. Implementations must not throw.
  */
 public interface FrameHandler {
 
     /**
-     * One whole body, in {@code [start, end)} of {@code bytes}.
+     * Called with the body of a complete frame, which is the range {@code [start, end)} of {@code
+     * bytes}.
      *
-     * <p>The bytes stay valid and unchanged after the call, so slices of them may be kept; a kept
-     * slice keeps the whole buffer (one socket read) alive.
+     * <p>The bytes remain valid and unchanged after the call, so the handler may keep slices of
+     * them. A slice keeps the whole buffer, typically one socket read, in memory.
      */
     void onFrame(Buffer bytes, int start, int end);
 
-    /** A length that no frame may have; the last call of this parser. */
+    /** Called when a frame has an invalid length. The parser makes no further calls. */
     void onRefused(FrameRefused refused);
 }

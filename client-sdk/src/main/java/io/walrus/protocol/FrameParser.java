@@ -3,30 +3,30 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * Cuts a stream of bytes into frames: {@code [u32 little-endian length][body]}.
+ * Splits a byte stream into frames of the form {@code [u32 little-endian length][body]}.
  *
- * <p>A frame that lies inside one buffer is handed out in place, nothing is copied; only a frame
- * that spans buffers is put together in one of its own, which grows with the bytes that came, never
- * with the length that was announced. Belongs to one connection and one thread.
+ * <p>A frame that lies within one buffer is delivered without copying. A frame that spans buffers
+ * is assembled in a new buffer, which grows with the bytes that actually arrive rather than with
+ * the announced length. A parser must be used by one connection and one thread.
  */
 public final class FrameParser {
 
-    /** The default limit for a body, in bytes. */
+    /** The default limit for the size of a body, in bytes. */
     public static final int FRAME_BYTES_MAX = 1 << 20;
 
-    /** The highest limit that can be asked for, in bytes. */
+    /** The highest limit that can be configured, in bytes. */
     public static final int FRAME_BYTES_MAX_CEILING = 64 << 20;
 
     /**
-     * How much longer than the longest request a reply may be, in bytes: its entries come back with
-     * other words before them, and with a length each.
+     * The number of bytes by which a reply may exceed the limit for requests. A reply needs room
+     * for its own header and for the length of each entry.
      */
     public static final int REPLY_HEAD_BYTES_MAX = 64 << 10;
 
     /**
-     * How far a request may exceed the server's limit if the highest bit of its length is set, in
-     * bytes. Copying a stored entry needs this margin: the request has a longer header than the one
-     * that first stored the entry, and a dead letter is longer than its entry.
+     * The number of bytes by which a request may exceed the server's limit if the highest bit of
+     * its length is set. Copying a stored entry needs this margin: the request has a longer header
+     * than the one that first stored the entry, and a dead letter is longer than its entry.
      */
     public static final int MARGIN_BYTES = 32 << 10;
 
@@ -54,8 +54,10 @@ public final class FrameParser {
     }
 
     /**
-     * A parser of requests; the limit is {@code 1 <= frameBytesMax && frameBytesMax <=
-     * FRAME_BYTES_MAX_CEILING}.
+     * Creates a parser for requests.
+     *
+     * @param frameBytesMax the maximum size of a body, from 1 to {@link #FRAME_BYTES_MAX_CEILING}
+     *     bytes
      */
     public static FrameParser ofRequests(int frameBytesMax) {
         if (frameBytesMax < 1 || frameBytesMax > FRAME_BYTES_MAX_CEILING) {
@@ -69,18 +71,18 @@ public final class FrameParser {
     }
 
     /**
-     * A parser of replies, which takes whatever any server may send: the ceiling and a reply's
-     * head.
+     * Creates a parser for replies. It accepts the largest reply that any server can send, which is
+     * {@link #FRAME_BYTES_MAX_CEILING} plus {@link #REPLY_HEAD_BYTES_MAX}.
      */
     public static FrameParser ofReplies() {
         return new FrameParser(FRAME_BYTES_MAX_CEILING + REPLY_HEAD_BYTES_MAX, false);
     }
 
     /**
-     * Takes what one read brought and hands out every frame that is now whole; keeps the rest for
-     * the next call.
+     * Parses the next bytes of the stream, and passes each complete frame to the handler. The
+     * remaining bytes are kept for the next call.
      *
-     * <p>After a refusal the parser is finished: it ignores what it is given.
+     * <p>After it has refused a frame, the parser ignores all further input.
      */
     public void parse(Buffer read, FrameHandler handler) {
         int at = pending == null ? 0 : completePending(read, handler);
@@ -107,7 +109,7 @@ public final class FrameParser {
         frameBytesMax = Math.max(frameBytesMax, newFrameBytesMax);
     }
 
-    /** How many bytes of a frame that is not whole yet are held; 0 between frames. */
+    /** Returns the number of buffered bytes of an incomplete frame, or 0 between frames. */
     public int pendingBytes() {
         return pending == null ? 0 : pending.length();
     }

@@ -1,8 +1,8 @@
 package io.walrus.protocol;
 
 /**
- * A length that no frame may have, refused before anything was allocated for it; the connection is
- * lost.
+ * A frame with an invalid length, which was refused before any memory was allocated for it. The
+ * connection must be closed.
  */
 public record FrameRefused(ErrorCode code, String message, long lengthBytes) implements Refusal {
 
@@ -28,7 +28,10 @@ public record FrameRefused(ErrorCode code, String message, long lengthBytes) imp
                 lengthBytes);
     }
 
-    /** The message for a client that read such a length instead of a reply. */
+    /**
+     * Returns the error message for a client that read this invalid length where it expected a
+     * reply.
+     */
     public static String insteadOfReply(long lengthBytes) {
         return lengthBytes == HTTP
                 ? "the server replied with HTTP; connect to the node's client port instead"

@@ -3,42 +3,45 @@ package io.walrus.protocol;
 import java.util.List;
 
 /**
- * Requests about the groups of a topic. The workers of a group share the topic's entries: each goes
- * to one of them, and comes again until one has acknowledged it.
+ * A request about a group of a topic. The workers of a group share the topic's entries. Each entry
+ * goes to one worker at a time, and is redelivered until a worker acknowledges it.
  */
 public sealed interface GroupCommand extends Command.OnGroup {
 
-    /** The longest time for which an entry can be taken, or its return put off: 12 hours. */
+    /** The maximum hold time and the maximum redelivery delay, in milliseconds: 12 hours. */
     int HOLD_MILLIS_MAX = 12 * 60 * 60 * 1_000;
 
-    /** The highest limit of deliveries. */
+    /** The highest delivery limit that a group can have. */
     int DELIVERIES_MAX = 1_000_000;
 
-    /** The longest name of a group, in characters. */
+    /** The maximum length of a group name, in characters. */
     int NAME_LENGTH_MAX = 64;
 
-    /** The name of the group, checked. */
+    /** Returns the name of the group. */
     String group();
 
-    /** Every request that names entries which a worker took. */
+    /** A request about entries that a worker has taken. */
     sealed interface OfReceipts extends GroupCommand {
-        /** What TAKE returned for them. */
+        /** Returns the receipts that TAKE returned for the entries. */
         List<Receipt> receipts();
     }
 
-    /** Every request that creates a group or changes its settings. */
+    /** A request that creates a group or changes its settings. */
     sealed interface OfSettings extends GroupCommand {
-        /** Those that it asks for. */
+        /** Returns the requested settings. */
         Set settings();
     }
 
     /**
-     * Creates a group, or changes the settings of one that exists, which goes on where it is.
+     * Creates a group, or changes the settings of an existing one. An existing group keeps its
+     * position.
      *
-     * @param segment with {@code offset} the first entry that a new group gets
-     * @param maxDeliveries after so many deliveries without an acknowledgement an entry becomes a
-     *     dead letter; 0: never
-     * @param deadLetters the topic that gets them; it is created when it is needed
+     * @param segment the segment in which a new group starts
+     * @param offset the offset at which a new group starts
+     * @param maxDeliveries the number of unacknowledged deliveries after which an entry becomes a
+     *     dead letter, or 0 for no limit
+     * @param deadLetters the name of the dead-letter topic, which is created when it is first
+     *     needed
      */
     record Set(
             String topic,
@@ -69,8 +72,8 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
-     * Likewise for a group that is in order for each key. A group that exists without that order is
-     * refused, since it is chosen when a group is created.
+     * Creates or changes a group like {@link Set}, but the group is ordered by key. The ordering is
+     * fixed at creation, so this request fails for an existing unordered group.
      */
     record SetByKey(Set settings) implements OfSettings {
         @Override
@@ -84,7 +87,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
-    /** Removes a group with all that it knows; the topic and the dead letters stay. */
+    /** Deletes a group and its state. The topic and the dead letters remain. */
     record Delete(String topic, String group) implements GroupCommand {
         public Delete {
             TopicName.check(topic);
@@ -92,7 +95,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
-    /** Asks how a group stands, as JSON. */
+    /** Returns the state of a group as JSON. */
     record State(String topic, String group) implements GroupCommand {
         public State {
             TopicName.check(topic);
@@ -100,7 +103,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
-    /** Lists the names of a topic's groups, as a JSON array. */
+    /** Returns the names of a topic's groups as a JSON array. */
     record Names(String topic) implements Command.OnGroup {
         public Names {
             TopicName.check(topic);
@@ -108,12 +111,13 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
-     * Takes entries for a time: those whose time is up with another worker, those that were given
-     * back, and new ones.
+     * Takes entries and holds them for a limited time. These may be new entries, entries that were
+     * given back, or entries whose hold has expired.
      *
-     * @param maxBytes of payload; at least one entry comes if there is one
-     * @param holdMillis after so long without an acknowledgement they come again
-     * @param waitMillis how long to wait if there is none
+     * @param maxBytes the maximum total size of the payloads. If entries are available, at least
+     *     one is returned.
+     * @param holdMillis the time after which an unacknowledged entry is redelivered
+     * @param waitMillis how long to wait if no entry is available
      */
     record Take(
             String topic,
@@ -132,15 +136,15 @@ public sealed interface GroupCommand extends Command.OnGroup {
             Range.timeout(waitMillis);
         }
 
-        /** The same, answered at once. */
+        /** Returns a copy of this request that does not wait for entries. */
         public Take withoutWaiting() {
             return new Take(topic, group, maxEntries, maxBytes, holdMillis, 0);
         }
     }
 
     /**
-     * Says that entries are done, and never come again. That counts too if their time was up and
-     * another worker has them now: the work is done.
+     * Marks entries as done, so that they are never redelivered. This applies even if their hold
+     * has expired and another worker has taken them.
      */
     record Acknowledge(String topic, String group, List<Receipt> receipts) implements OfReceipts {
         public Acknowledge {
@@ -152,15 +156,15 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
-     * Gives entries back, which come again after the delay. Answered with the receipts of those
-     * that the worker did not have any more.
+     * Releases entries for redelivery after a delay. The reply lists the receipts of any entries
+     * that the worker no longer held.
      */
     record GiveBack(String topic, String group, int delayMillis, List<Receipt> receipts)
             implements OfReceipts {
 
         /**
-         * The reason for an entry that no handler saw: this delivery does not count towards the
-         * limit.
+         * The reason to give for an entry that no handler has seen. Such a delivery does not count
+         * towards the delivery limit.
          */
         public static final String UNHANDLED = "(unhandled)";
 
@@ -173,7 +177,9 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
-    /** Keeps entries for so long from now on. Answered as {@link GiveBack} is. */
+    /**
+     * Holds entries for {@code holdMillis} from now. The reply is the same as for {@link GiveBack}.
+     */
     record Extend(String topic, String group, int holdMillis, List<Receipt> receipts)
             implements OfReceipts {
         public Extend {
@@ -186,9 +192,9 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
-     * Has the group deliver its dead letters again, from their old places and as if for the first
-     * time. Answered by JSON: how many came back with this request ({@code returned}). Ask again
-     * until that is 0.
+     * Redelivers the group's dead letters at their original places, as if they were new. The JSON
+     * reply gives the number that this request redrove as {@code returned}. Repeat the request
+     * until that number is 0.
      */
     record Redrive(String topic, String group) implements GroupCommand {
         public Redrive {

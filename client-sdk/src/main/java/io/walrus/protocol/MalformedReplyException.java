@@ -1,8 +1,8 @@
 package io.walrus.protocol;
 
 /**
- * A reply that does not fit the request it answers: the two sides no longer agree on where they are
- * in the stream, so the connection cannot be used any further.
+ * Thrown when a reply does not match its request. The client and the server are out of step, so the
+ * connection can no longer be used.
  */
 public final class MalformedReplyException extends RuntimeException {
 

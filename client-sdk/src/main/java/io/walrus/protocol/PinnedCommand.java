@@ -4,13 +4,13 @@ import io.vertx.core.buffer.Buffer;
 import java.util.List;
 
 /**
- * A request that is valid for one incarnation of its topic and group only: {@code FOR <topicId>
- * <groupId> <request>}. If either was deleted, the answer is {@code NO_TOPIC} or {@code NO_GROUP},
- * even if another one has the same name by now. The prefix is not a verb: {@link #verb()} is that
- * of the request, and so is the reply.
+ * A request that identifies its topic and group by id: {@code FOR <topicId> <groupId> <request>}.
+ * If either was deleted, the request fails with {@code NO_TOPIC} or {@code NO_GROUP}, even if a new
+ * one has the same name. The prefix is not a verb, so {@link #verb()} and the reply are those of
+ * the wrapped request.
  *
- * @param topicId the {@code topic_id} that STATE returned; 0 for any
- * @param groupId the {@code group_id} that GROUP returned; 0 for any
+ * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
+ * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
  * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP
  */
 public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)

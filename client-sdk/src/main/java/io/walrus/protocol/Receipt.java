@@ -4,7 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a worker shows for an entry that it took from a group.
+ * Identifies one delivery of an entry that a worker took from a group.
  *
  * <pre>
  *  0          4          12            16
@@ -12,22 +12,27 @@ import java.nio.charset.StandardCharsets;
  *  | segment  | offset   | deliveries  | why it is given back; may be empty
  * </pre>
  *
- * @param deliveries how often the entry was delivered, this time included, from 1
- * @param why the reason for giving it back, for the dead letter that it may become; cut after
- *     {@value #WHY_CHARS_MAX} characters
+ * @param deliveries the number of times the entry has been delivered, including this delivery
+ * @param why the reason for giving the entry back, which is recorded if it becomes a dead letter.
+ *     It is truncated to {@value #WHY_CHARS_MAX} characters.
  */
 public record Receipt(int segment, long offset, int deliveries, String why) {
 
     /** Its length without a reason, in bytes. */
     static final int BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
-    /** The longest reason. */
+    /** The maximum length of a reason, in characters. */
     public static final int WHY_CHARS_MAX = 200;
 
     /** With the longest reason and the length in front, in bytes. */
     static final int BYTES_MAX = EntriesFormat.LENGTH_BYTES + BYTES + 3 * WHY_CHARS_MAX;
 
-    /** Checks the numbers. */
+    /**
+     * Creates a receipt.
+     *
+     * @throws IllegalArgumentException if the segment or the number of deliveries is less than 1,
+     *     or the offset is negative
+     */
     public Receipt {
         Range.segment(segment);
         Range.offset(offset);
@@ -37,12 +42,12 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
         why = why.length() > WHY_CHARS_MAX ? why.substring(0, WHY_CHARS_MAX) : why;
     }
 
-    /** A receipt without a reason. */
+    /** Creates a receipt without a reason. */
     public Receipt(int segment, long offset, int deliveries) {
         this(segment, offset, deliveries, "");
     }
 
-    /** The same with a reason. */
+    /** Returns a copy of this receipt with the given reason. */
     public Receipt because(String reason) {
         return new Receipt(segment, offset, deliveries, reason);
     }
@@ -67,7 +72,7 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
                 bytes.getInt(Integer.BYTES + Long.BYTES));
     }
 
-    /** Its bytes. */
+    /** Encodes this receipt, including its reason. */
     public Buffer write() {
         return head(why.length()).appendString(why);
     }
@@ -79,15 +84,17 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
                 .appendInt(deliveries);
     }
 
-    /** An entry of the reply to TAKE: the receipt, and the payload behind it. */
+    /**
+     * Encodes an entry for a TAKE reply: this receipt without its reason, followed by the payload.
+     */
     public Buffer with(Buffer payload) {
         return head(payload.length()).appendBuffer(payload);
     }
 
     /**
-     * The receipt of an entry of the reply to TAKE.
+     * Returns the receipt of an entry in a TAKE reply.
      *
-     * @throws IllegalArgumentException if the bytes do not begin with one
+     * @throws IllegalArgumentException if the entry does not start with a receipt
      */
     public static Receipt of(Buffer taken) {
         if (!isOne(taken)) {
@@ -98,7 +105,7 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
         return numbersOf(taken);
     }
 
-    /** The payload of an entry of the reply to TAKE; a view of the same bytes. */
+    /** Returns the payload of an entry in a TAKE reply, as a slice of the entry. */
     public static Buffer payloadOf(Buffer taken) {
         return taken.slice(BYTES, taken.length());
     }

@@ -1,18 +1,24 @@
 package io.walrus.protocol;
 
-/** A frame that is no command, with the reply it gets. */
+/** A frame that is not a valid command, and the error reply for it. */
 public sealed interface Refusal extends Request permits CommandRefused, FrameRefused {
 
-    /** Why, as a code. */
+    /** Returns the error code. */
     ErrorCode code();
 
-    /** Why, in words: what was expected, what came (escaped and shortened), what to do. */
+    /**
+     * Returns a message that says what was expected, what was found and what to do. Any input that
+     * it quotes is escaped and truncated.
+     */
     String message();
 
-    /** The connection cannot go on after this reply: its bytes have lost their meaning. */
+    /**
+     * Returns true if the connection must be closed after the reply, because the frame boundaries
+     * are lost.
+     */
     boolean closesConnection();
 
-    /** The reply to send. */
+    /** Returns the error reply to send. */
     default Reply.Err toReply() {
         return new Reply.Err(code(), message());
     }

@@ -3,33 +3,33 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 
-/** The answer to one request. No {@code toString} shows payload bytes. */
+/** The reply to a request. {@code toString} never includes payloads. */
 public sealed interface Reply {
 
-    /** Done, and nothing more to say: {@code OK}. */
+    /** Returns the reply {@code OK}. */
     static Reply ok() {
         return Ok.INSTANCE;
     }
 
-    /** Nothing there (yet): {@code EMPTY}. */
+    /** Returns the reply {@code EMPTY}. */
     static Reply empty() {
         return Empty.INSTANCE;
     }
 
     /**
-     * {@code OK}: to REGISTER, PUT, COMMIT, SEEK, DELETE, AUTH, and to WAIT when there is
-     * something.
+     * The reply {@code OK}, for a successful request that returns no value. For WAIT, it means that
+     * the wait did not time out.
      */
     record Ok() implements Reply {
         private static final Ok INSTANCE = new Ok();
     }
 
-    /** {@code EMPTY}: nothing at that place, or under that cursor, yet. */
+    /** The reply {@code EMPTY}, which means that the place or cursor has no entry. */
     record Empty() implements Reply {
         private static final Empty INSTANCE = new Empty();
     }
 
-    /** {@code OK <payload>}: to GET and PEEK. */
+    /** The reply {@code OK <payload>}, for GET and PEEK. */
     record OkPayload(Buffer payload) implements Reply {
         @Override
         public String toString() {
@@ -37,10 +37,16 @@ public sealed interface Reply {
         }
     }
 
-    /** Bare JSON without {@code OK}, one object or one array: to STATE, METRICS, TOPICS, HELLO. */
+    /**
+     * A JSON object or array without the prefix {@code OK}, for requests such as STATE, METRICS,
+     * TOPICS and HELLO.
+     */
     record Json(String text) implements Reply {}
 
-    /** {@code OK <nextOffset> <payload>}: to FETCH; {@code nextOffset} is in the same segment. */
+    /**
+     * The reply {@code OK <nextOffset> <payload>}, for FETCH. {@code nextOffset} is in the same
+     * segment.
+     */
     record Fetched(long nextOffset, Buffer payload) implements Reply {
         @Override
         public String toString() {
@@ -49,12 +55,12 @@ public sealed interface Reply {
     }
 
     /**
-     * {@code OK <segment> <offset>}: to APPEND and APPENDB (the first entry's place), to CURSOR, to
-     * PLACE and to SKIP.
+     * The reply {@code OK <segment> <offset>}, for requests such as APPEND, CURSOR, PLACE and SKIP.
+     * For a batch, it is the place of the first entry.
      */
     record Place(int segment, long offset) implements Reply {}
 
-    /** {@code OK <count> <entries>}: to GETB. */
+    /** The reply {@code OK <count> <entries>}, for requests such as GETB and TAKE. */
     record Entries(List<Buffer> entries) implements Reply {
         public Entries {
             entries = List.copyOf(entries);
@@ -67,8 +73,9 @@ public sealed interface Reply {
     }
 
     /**
-     * {@code OK <nextSegment> <nextOffset> <count> <entries>}: to READ. The place is where to read
-     * on. A count of 0 with a later place says that nothing more comes in this segment.
+     * The reply {@code OK <nextSegment> <nextOffset> <count> <entries>}, for READ, READT and RAW.
+     * Continue reading at the returned place. A count of 0 with a later place means that the
+     * segment has ended.
      */
     record Batch(int nextSegment, long nextOffset, List<Buffer> entries) implements Reply {
         public Batch {
@@ -87,10 +94,16 @@ public sealed interface Reply {
         }
     }
 
-    /** {@code ERR <code> <message>}: to anything; the message is one line for a person. */
+    /**
+     * The reply {@code ERR <code> <message>}, which any request may get. The message is a single
+     * line for people to read.
+     */
     record Err(ErrorCode code, String message) implements Reply {
 
-        /** The refusal of a topic that nobody registered, in the words that clients look for. */
+        /**
+         * Returns the error for a topic that does not exist. Its message contains {@code unknown
+         * topic}, which clients match.
+         */
         public static Err unknownTopic(String topic) {
             return new Err(
                     ErrorCode.NO_TOPIC,

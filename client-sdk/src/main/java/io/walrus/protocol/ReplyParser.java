@@ -2,7 +2,10 @@ package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
 
-/** Reads one body as the reply to a given verb; keeps no state, so any thread may call it. */
+/**
+ * Parses the body of a frame as the reply to a given verb. This class is stateless and may be
+ * called from any thread.
+ */
 public final class ReplyParser {
 
     private static final Reply.Err BARE_ERR = new Reply.Err(ErrorCode.UNRECOGNISED, "");
@@ -10,10 +13,10 @@ public final class ReplyParser {
     private ReplyParser() {}
 
     /**
-     * Reads {@code [start, end)}; payloads are slices of {@code bytes}.
+     * Parses the bytes in {@code [start, end)}. Payloads in the result are slices of {@code bytes}.
      *
-     * <p>Throws {@link MalformedReplyException} if it is no reply to that verb, and nothing else
-     * for any bytes.
+     * @throws MalformedReplyException if the bytes are not a valid reply to the verb. No input
+     *     causes any other exception.
      */
     public static Reply parse(Verb verb, Buffer bytes, int start, int end) {
         Words words = new Words(bytes, start, end);

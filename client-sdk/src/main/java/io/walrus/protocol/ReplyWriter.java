@@ -3,7 +3,10 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 
-/** Writes replies as frames, many into one buffer; keeps no state, so any thread may call it. */
+/**
+ * Encodes replies as frames. Several frames can be appended to one buffer. This class is stateless
+ * and may be called from any thread.
+ */
 public final class ReplyWriter {
 
     static final byte[] OK = ascii("OK");
@@ -15,7 +18,7 @@ public final class ReplyWriter {
 
     private ReplyWriter() {}
 
-    /** Appends the reply's frame to {@code out}; payload bytes are copied. */
+    /** Appends the reply's frame to {@code out}. Payloads are copied. */
     public static void append(Buffer out, Reply reply) {
         if (reply instanceof Reply.Ok) {
             out.appendBytes(OK_FRAME);

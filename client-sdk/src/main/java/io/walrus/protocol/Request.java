@@ -1,9 +1,9 @@
 package io.walrus.protocol;
 
 /**
- * What one frame of a client amounts to: a {@link Command} to carry out, or a {@link Refusal} to
- * answer.
+ * A parsed frame from a client: either a {@link Command} to execute, or a {@link Refusal} to
+ * report.
  *
- * <p>Both take their place in the order of replies.
+ * <p>Both get a reply, in the order in which the frames arrived.
  */
 public sealed interface Request permits Command, Refusal {}

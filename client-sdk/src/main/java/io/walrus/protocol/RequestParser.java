@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Turns the bytes of one socket read into the batch of requests that they complete. Servers start
- * here.
+ * Parses the bytes that a server reads from a socket into requests.
  *
- * <p>One per connection, one thread. Payloads are slices of the buffers that were read.
+ * <p>A parser must be used by one connection and one thread. Payloads are slices of the buffers
+ * that were read.
  */
 public final class RequestParser implements FrameHandler {
 
@@ -16,14 +16,18 @@ public final class RequestParser implements FrameHandler {
     private final CommandParser commands = new CommandParser();
     private List<Request> batch = List.of();
 
-    /** Refuses frames whose body is longer than the limit, see {@link FrameParser#ofRequests}. */
+    /**
+     * Creates a parser that refuses frames whose body exceeds the given number of bytes. See {@link
+     * FrameParser#ofRequests}.
+     */
     public RequestParser(int frameBytesMax) {
         this.frames = FrameParser.ofRequests(frameBytesMax);
     }
 
     /**
-     * The requests that are whole now, in order; empty if there is none. A {@link FrameRefused} is
-     * always the last: reply to it and close; the parser ignores what follows.
+     * Parses the next bytes of the stream, and returns the requests that they complete, in order.
+     * The list may be empty. A {@link FrameRefused} is always the last request: send its reply and
+     * close the connection, because the parser ignores all further input.
      */
     public List<Request> parse(Buffer read) {
         batch = new ArrayList<>();
@@ -34,32 +38,34 @@ public final class RequestParser implements FrameHandler {
     }
 
     /**
-     * How many bytes of a request that is not whole yet are held: more than 0 for long means a
-     * stuck client.
+     * Returns the number of buffered bytes of an incomplete request. If it stays above 0 for a long
+     * time, the client has stalled.
      */
     public int pendingBytes() {
         return frames.pendingBytes();
     }
 
     /**
-     * The bytes that the incomplete request will have in all, as far as that is known; 0 if there
-     * is none.
+     * Returns the total size of the incomplete request in bytes, as far as it is known, or 0 if
+     * there is none.
      */
     public int pendingFrameBytes() {
         return frames.pendingFrameBytes();
     }
 
-    /** Shrinks the memory of the incomplete request to {@link #pendingBytes}. */
+    /** Shrinks the buffer of the incomplete request to {@link #pendingBytes}. */
     public void trim() {
         frames.trim();
     }
 
-    /** Drops the incomplete request; the parser ignores what it is given from now on. */
+    /** Discards the incomplete request. The parser ignores all further input. */
     public void discard() {
         frames.discard();
     }
 
-    /** Admits longer frames from now on, for a peer that has introduced itself. */
+    /**
+     * Raises the frame limit, for a peer that has identified itself. The limit is never lowered.
+     */
     public void raiseLimit(int frameBytesMax) {
         frames.raiseLimit(frameBytesMax);
     }

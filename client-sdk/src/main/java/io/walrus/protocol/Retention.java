@@ -5,23 +5,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How much of a topic is kept, as requests and STATE write it: {@code everything}, or limits and
- * {@code unread} joined by commas, such as {@code age=604800000,bytes=10737418240,unread}.
+ * A retention rule, which determines how much of a topic is kept. In requests and in STATE, a rule
+ * is written as {@code everything} or as a comma-separated list, such as {@code
+ * age=604800000,bytes=10737418240,unread}.
  *
- * <p>Segments are removed whole, the oldest first, once they are beyond any of the limits.
+ * <p>Whole segments are removed, oldest first, once they exceed any of the limits.
  *
- * @param ageMillis entries appended longer ago may go; 0: no limit
- * @param bytes what lies further from the end than so many bytes may go; 0: no limit
- * @param entries what lies further from the end than so many entries may go; 0: no limit
- * @param unread whether entries stay, whatever the limits say, until every reader has passed them;
- *     without a limit they go then
+ * @param ageMillis the age in milliseconds after which entries may be removed, or 0 for no limit
+ * @param bytes the number of most recent bytes to keep, or 0 for no limit
+ * @param entries the number of most recent entries to keep, or 0 for no limit
+ * @param unread whether to keep entries until every reader has passed them, regardless of the
+ *     limits. If there are no limits, entries may be removed as soon as every reader has passed
+ *     them.
  */
 public record Retention(long ageMillis, long bytes, long entries, boolean unread) {
 
-    /** Removes nothing. */
+    /** The rule that keeps everything. */
     public static final Retention EVERYTHING = new Retention(0, 0, 0, false);
 
-    /** What a topic without a rule of its own is said to have. */
+    /** The text that stands for the cluster's rule, for a topic that has none of its own. */
     public static final String AS_CLUSTER = "as-cluster";
 
     private static final String RULE =
@@ -30,7 +32,11 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
     private static final String KEEPS_ALL = "everything";
     private static final String UNREAD = "unread";
 
-    /** Refuses negative numbers. */
+    /**
+     * Creates a rule.
+     *
+     * @throws IllegalArgumentException if a limit is negative
+     */
     public Retention {
         if (ageMillis < 0 || bytes < 0 || entries < 0) {
             throw new IllegalArgumentException(
@@ -39,7 +45,11 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
         }
     }
 
-    /** The rule in that word; empty for {@value #AS_CLUSTER}. */
+    /**
+     * Parses a rule, or returns an empty result for {@value #AS_CLUSTER}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid rule
+     */
     public static Optional<Retention> parse(String word) {
         if (word.equals(AS_CLUSTER)) {
             return Optional.empty();
@@ -75,7 +85,7 @@ public record Retention(long ageMillis, long bytes, long entries, boolean unread
         throw new IllegalArgumentException(RULE + ", got " + word);
     }
 
-    /** What {@link #parse} reads. */
+    /** Returns this rule in the format that {@link #parse} accepts. */
     public String word() {
         List<String> parts = new ArrayList<>();
         add(parts, "age", ageMillis);

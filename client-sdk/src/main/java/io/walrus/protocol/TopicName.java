@@ -1,12 +1,13 @@
 package io.walrus.protocol;
 
 /**
- * The rule for names of topics and cursors: 1–128 of {@code [A-Za-z0-9._-]}, and not {@code .} or
- * {@code ..}.
+ * Validates the names of topics, cursors and groups. A name has 1 to 128 characters from {@code
+ * [A-Za-z0-9._-]}, and must not be {@code .} or {@code ..}. Group names are further limited to
+ * {@link GroupCommand#NAME_LENGTH_MAX} characters.
  */
 public final class TopicName {
 
-    /** The longest name, in characters, which are bytes. */
+    /** The maximum length of a name. Each character is one byte. */
     public static final int LENGTH_MAX = 128;
 
     static final String RULE = "1-128 characters from A-Z a-z 0-9 . _ - (but not . or ..)";
@@ -14,8 +15,9 @@ public final class TopicName {
     private TopicName() {}
 
     /**
-     * Returns the name if it is legal; throws {@link IllegalArgumentException} that says the rule
-     * and what came.
+     * Returns the name if it is valid.
+     *
+     * @throws IllegalArgumentException if the name is invalid or null
      */
     public static String check(String name) {
         if (!isLegal(name)) {
@@ -28,7 +30,7 @@ public final class TopicName {
         return name;
     }
 
-    /** Whether the name keeps the rule; false for null. */
+    /** Returns true if the name is valid, and false if it is invalid or null. */
     public static boolean isLegal(String name) {
         if (name == null || name.isEmpty() || name.length() > LENGTH_MAX) {
             return false;

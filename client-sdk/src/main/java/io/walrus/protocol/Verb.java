@@ -7,10 +7,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The first word of a request. One row for each: what a repeat of it does, what it may run beside,
- * which right it needs, how it is answered, how it is written, and its {@link Command}.
+ * The first word of a request. Each constant defines the request's {@link Command}, its syntax, the
+ * form of its reply, the right that it needs, the effect of repeating it, and which requests it may
+ * run concurrently with.
  *
- * <p>The name of the constant is the word on the wire, upper case, at most eight ASCII letters.
+ * <p>The name of the constant is sent on the wire, and consists of at most eight upper-case ASCII
+ * letters.
  */
 public enum Verb {
     PUT(
@@ -400,51 +402,62 @@ public enum Verb {
     EXTEND(GroupVerbs.EXTEND),
     REDRIVE(GroupVerbs.REDRIVE);
 
-    /** What sending the same request twice leads to. */
+    /** The effect of sending the same request twice. */
     public enum Effect {
-        /** Changes nothing on the server. */
+        /** The request changes nothing on the server. */
         NONE,
-        /** Changes something, and a second time changes nothing more. */
+        /** The request is idempotent: repeating it changes nothing further. */
         REPEATABLE,
-        /** A second time is a second change: a duplicate entry, or an entry consumed twice over. */
+        /**
+         * The request is not idempotent: repeating it may, for example, store a duplicate or
+         * consume another entry.
+         */
         ONCE
     }
 
     /**
-     * Requests of one connection that may be in progress together. Those of different groups never
-     * are, so that a pipelined PUT, GET, PUT happens in that order.
+     * A class of requests that may run concurrently on one connection. Requests of different
+     * classes never overlap, so a pipelined PUT, GET and PUT are executed in that order.
      */
     public enum Group {
-        /** Adds entries; any number together, each topic's in order. */
+        /**
+         * Appends. Any number may run concurrently, and those for one topic are stored in order.
+         */
         APPEND,
-        /** Reads under the shared cursor; each topic's requests are served in order. */
+        /** Reads at the shared cursor. Those for one topic are served in order. */
         SHARED_CURSOR,
-        /** Creates topics; any number together. */
+        /** Requests that create topics. Any number may run concurrently. */
         CREATE,
-        /** Changes nothing. */
+        /** Requests that change nothing. */
         READ_ONLY,
-        /** Alone. */
+        /** Requests that run one at a time. */
         CHANGE,
-        /** Between nodes: begun in order, any number together. */
+        /** Requests between nodes. They start in order, and any number may run concurrently. */
         REPLICATE,
-        /** Workers of a group: begun in order, any number together. */
+        /**
+         * Requests from the workers of a group. They start in order, and any number may run
+         * concurrently.
+         */
         WORK
     }
 
-    /** What a token must allow where tokens are in force. */
+    /** The right that a request needs on a server that requires tokens. */
     public enum Access {
-        /** Needs no token. */
+        /** No token is required. */
         EVERYBODY,
-        /** Any valid token. */
+        /** Any valid token is sufficient. */
         TOKEN,
-        /** Any right on the topic. */
+        /** Any right on the topic is sufficient. */
         ANY_ON_TOPIC,
+        /** The read right on the topic is required. */
         READ,
+        /** The write right on the topic is required. */
         WRITE,
+        /** The admin right on the topic is required. */
         ADMIN,
-        /** The right to administrate all topics, and with them the nodes. */
+        /** The admin right on all topics is required, which also covers the nodes. */
         ADMIN_ON_ALL,
-        /** The nodes of the cluster only, whatever token a client has. */
+        /** Only the nodes of the cluster may send the request. No client token allows it. */
         NODES
     }
 
@@ -485,32 +498,35 @@ public enum Verb {
         this.ascii = name().getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The record of its requests. */
+    /** Returns the class of this verb's commands. */
     public Class<? extends Command> kind() {
         return row.kind();
     }
 
-    /** What a repeat does; decides whether a request whose reply was lost may be sent again. */
+    /**
+     * Returns the effect of repeating the request, which determines whether it may be resent after
+     * a lost reply.
+     */
     public Effect effect() {
         return row.effect();
     }
 
-    /** What it may be in progress together with on one connection. */
+    /** Returns the class of requests that this one may run concurrently with on a connection. */
     public Group group() {
         return row.group();
     }
 
-    /** What a token must allow. */
+    /** Returns the right that the request needs. */
     public Access access() {
         return row.access();
     }
 
-    /** How the request is written, for example {@code PUT <topic> <payload>}. */
+    /** Returns the syntax of the request, for example {@code PUT <topic> <payload>}. */
     public String usage() {
         return row.usage();
     }
 
-    /** How the request is answered, for example {@code OK <payload> or EMPTY}. */
+    /** Returns the syntax of the reply, for example {@code OK <payload> or EMPTY}. */
     public String replyUsage() {
         return row.reply().usage();
     }

@@ -1,13 +1,14 @@
 /**
- * The wire protocol: frames, commands, replies, error codes, and the parsers and writers between
- * them and bytes.
+ * The wire protocol: frames, commands, replies and error codes, with their parsers and writers.
  *
- * <p>Entry points: {@link io.walrus.protocol.RequestParser} and {@link
- * io.walrus.protocol.ReplyWriter} for a server, {@link io.walrus.protocol.CommandWriter}, {@link
- * io.walrus.protocol.FrameParser} and {@link io.walrus.protocol.ReplyParser} for a client. Values
- * ({@link io.walrus.protocol.Command}, {@link io.walrus.protocol.Reply}) are immutable as long as
- * nobody writes to the payload buffers in them. Parsers keep state and belong to one connection,
- * hence to one thread; writers keep none. Nothing here opens a socket, reads a clock, starts a
- * thread, or logs a payload. The protocol is described in {@code node/docs/protocol.md}.
+ * <p>A server uses {@link io.walrus.protocol.RequestParser} and {@link
+ * io.walrus.protocol.ReplyWriter}. A client uses {@link io.walrus.protocol.CommandWriter}, {@link
+ * io.walrus.protocol.FrameParser} and {@link io.walrus.protocol.ReplyParser}. The protocol is
+ * specified in {@code node/docs/protocol.md}.
+ *
+ * <p>A {@link io.walrus.protocol.Command} or {@link io.walrus.protocol.Reply} is immutable,
+ * provided that its payload buffers are not modified. The parsers for frames and requests are
+ * stateful, so each must be used by one connection and one thread. The writers are stateless.
+ * Nothing in this package opens a socket, reads a clock, starts a thread or logs a payload.
  */
 package io.walrus.protocol;

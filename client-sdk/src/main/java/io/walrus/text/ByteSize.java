@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A number of bytes as people write it: {@code 10GiB}, {@code 1.5 TiB}, {@code 500MB}, {@code
- * 4096}. {@code GB} is a thousand million, {@code GiB} and {@code G} are 1,024 times 1,024 times
- * 1,024.
+ * Parses and formats sizes such as {@code 10GiB}, {@code 1.5 TiB}, {@code 500MB} and {@code 4096}.
+ * Units such as {@code GB} are powers of 1,000, and units such as {@code GiB} and {@code G} are
+ * powers of 1,024.
  */
 public final class ByteSize {
 
@@ -24,7 +24,10 @@ public final class ByteSize {
 
     private ByteSize() {}
 
-    /** What the text says; empty if it is no size, or over a long. */
+    /**
+     * Returns the size in bytes, or an empty result if the text is not a size or does not fit in a
+     * {@code long}.
+     */
     public static OptionalLong parse(String text) {
         Matcher form = FORM.matcher(text.strip().toLowerCase(Locale.ROOT));
         if (!form.matches()) {
@@ -39,7 +42,7 @@ public final class ByteSize {
                 : OptionalLong.of(bytes.longValue());
     }
 
-    /** For a person, with up to one decimal: {@code 1.5 GiB}. */
+    /** Formats a size with at most one decimal place, such as {@code 1.5 GiB}. */
     public static String text(long bytes) {
         double shown = bytes;
         int power = 0;

@@ -6,12 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A host and a port as people write them: {@code host:port}, {@code host}, {@code [v6]:port},
- * {@code [v6]} and {@code v6}. An IPv6 address has colons of its own, so brackets part it from a
- * port; without them it has none.
+ * A host with an optional port, written as {@code host:port}, {@code host}, {@code [IPv6]:port},
+ * {@code [IPv6]} or {@code IPv6}. An IPv6 address contains colons, so it needs brackets if a port
+ * follows.
  *
- * @param host a name or an address, never in brackets
- * @param port 0: none was named
+ * @param host a host name or an IP address, without brackets
+ * @param port the port, or 0 if none was given
  */
 public record HostPort(String host, int port) {
 
@@ -23,9 +23,10 @@ public record HostPort(String host, int port) {
     private static final Pattern NAME = Pattern.compile("[^\\s\\[\\]/,:@\\\\]+");
 
     /**
-     * Reads any of the forms.
+     * Parses a host with an optional port.
      *
-     * @throws IllegalArgumentException that says what is wrong with it, without the text itself
+     * @throws IllegalArgumentException if the text is invalid. The message gives only the reason,
+     *     so the caller should add the text.
      */
     public static HostPort parse(String text) {
         Matcher scheme = SCHEME.matcher(text);
@@ -56,8 +57,10 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Reads the forms where a port must be: there an IPv6 address without brackets ends before the
-     * last colon.
+     * Parses a host with a required port. An IPv6 address without brackets is taken to end before
+     * the last colon.
+     *
+     * @throws IllegalArgumentException if the text is invalid or has no port
      */
     public static HostPort parseWithPort(String text) {
         int colon = text.lastIndexOf(':');
@@ -75,23 +78,26 @@ public record HostPort(String host, int port) {
         return parsed;
     }
 
-    /** A host that may stand in brackets, without them. */
+    /** Returns the host without its brackets, if it has any. */
     public static String bare(String host) {
         Matcher bracketed = BRACKETED.matcher(host);
         return bracketed.matches() && bracketed.group(2) == null ? bracketed.group(1) : host;
     }
 
-    /** A host as it stands before a port or in a URL: an IPv6 address in brackets. */
+    /**
+     * Returns the host as it is written before a port or in a URL, with brackets around an IPv6
+     * address.
+     */
     public static String bracketed(String host) {
         return host.indexOf(':') >= 0 && !host.startsWith("[") ? "[" + host + "]" : host;
     }
 
-    /** {@code host:port}, an IPv6 address in brackets. */
+    /** Formats an address as {@code host:port}, with brackets around an IPv6 address. */
     public static String text(String host, int port) {
         return bracketed(host) + ":" + port;
     }
 
-    /** As it is written: with a port only if there is one. */
+    /** Returns the host, followed by the port if there is one. */
     @Override
     public String toString() {
         return port == 0 ? bracketed(host) : text(host, port);

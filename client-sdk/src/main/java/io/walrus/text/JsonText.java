@@ -7,9 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * JSON as people write it into files of settings: with comments ({@code //}, {@code /* *}{@code /}
- * and {@code #}) and a comma behind the last element. What is wrong with other texts is told in
- * words for the person who wrote them.
+ * Support for JSON configuration files, which may contain comments ({@code //}, {@code /* *}{@code
+ * /} and {@code #}) and trailing commas. Syntax errors are explained in terms that the author of
+ * the file can act on.
  */
 public final class JsonText {
 
@@ -38,7 +38,7 @@ public final class JsonText {
 
     private JsonText() {}
 
-    /** A parser for such files; each mapper takes one of its own. */
+    /** Returns a new factory for parsers of such files. Each mapper needs its own. */
     public static JsonFactory factory() {
         return JsonFactory.builder()
                 .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
@@ -48,8 +48,8 @@ public final class JsonText {
     }
 
     /**
-     * Where a text is no JSON, and what to write instead. Shows nothing of the text, which may hold
-     * a secret.
+     * Describes a syntax error: its line and column, and what was expected there. The description
+     * never quotes the input, which may contain a secret.
      */
     public static String explain(JsonProcessingException failure) {
         String said = failure.getOriginalMessage();

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Finds the names that somebody may have meant who wrote one that is none. */
+/** Suggests known names for a misspelled one. */
 public final class NearNames {
 
     private static final int NAMES_MAX = 3;
@@ -14,7 +14,8 @@ public final class NearNames {
     private NearNames() {}
 
     /**
-     * The names that differ in case, dashes or a few letters, or have the word in them; nearest
+     * Returns the names that differ from the given word only in case or punctuation. If there are
+     * none, returns up to three names that contain the word or are within two edits of it, closest
      * first.
      */
     public static List<String> of(String came, Collection<String> names) {
@@ -33,7 +34,10 @@ public final class NearNames {
                 .toList();
     }
 
-    /** A question for the end of a message, empty if no name is near. */
+    /**
+     * Returns a "did you mean" question for the end of a message, or an empty string if no name is
+     * similar.
+     */
     public static String question(String came, Collection<String> names) {
         List<String> near = of(came, names);
         return near.isEmpty() ? "" : "did you mean '" + String.join("' or '", near) + "'?";

@@ -11,17 +11,18 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Small files that people write for a program: settings, tokens, certificates. They may begin with
- * a byte-order mark and may be in UTF-16, as Windows editors save them.
+ * Reads small text files such as settings, tokens and certificates. A file may start with a
+ * byte-order mark and may be in UTF-16, as saved by some Windows editors.
  */
 public final class TextFile {
 
     private TextFile() {}
 
     /**
-     * The text without its byte-order mark.
+     * Returns the text of a file, without its byte-order mark.
      *
-     * @throws IOException if the file cannot be read, or names the line that is no text in UTF-8
+     * @throws IOException if the file cannot be read or decoded. For a decoding error, the message
+     *     includes the line number.
      */
     public static String read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
@@ -29,8 +30,9 @@ public final class TextFile {
     }
 
     /**
-     * The bytes of a file that may hold more than text, as PEM files do between their certificates:
-     * without a byte-order mark, in UTF-8 if the file is in UTF-16, and else as they are.
+     * Returns the bytes of a file without its byte-order mark. UTF-16 and UTF-32 are converted to
+     * UTF-8, and any other content is returned unchanged. Use this for files that may contain more
+     * than text, as a PEM file may between its certificates.
      */
     public static byte[] readBytes(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);

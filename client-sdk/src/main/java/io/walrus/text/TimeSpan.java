@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A length of time as people write it: {@code 500ms}, {@code 1h30m}, {@code 1.5 hours}, {@code 2
- * days 4 h}, or in ISO form, {@code PT1H30M}.
+ * Parses and formats durations such as {@code 500ms}, {@code 1h30m}, {@code 1.5 hours} and {@code 2
+ * days 4 h}. The ISO 8601 form, such as {@code PT1H30M}, is also accepted.
  */
 public final class TimeSpan {
 
@@ -43,7 +43,10 @@ public final class TimeSpan {
         }
     }
 
-    /** What the text says; empty if it is none, such as a number without its unit. */
+    /**
+     * Returns the duration, or an empty result if the text is not one. A number without a unit is
+     * not a duration.
+     */
     public static Optional<Duration> parse(String text) {
         if (text.regionMatches(true, 0, "P", 0, 1)) {
             return iso(text);
@@ -64,7 +67,7 @@ public final class TimeSpan {
         return at == 0 || at < text.length() ? Optional.empty() : Optional.of(sum);
     }
 
-    /** Writes a length of time in the form {@code 1h30m}, to the millisecond. */
+    /** Formats a duration in the form {@code 1h30m}, with millisecond precision. */
     public static String text(Duration span) {
         var parts = new StringJoiner("").setEmptyValue("0s");
         add(parts, span.toDays(), "d");

@@ -10,10 +10,12 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
 /**
- * An input as UTF-8, however it was saved: without its byte-order mark, and converted if that mark
- * says UTF-16 or UTF-32. Bytes of an input without such a mark pass as they are, whatever they are.
+ * An input stream that removes a byte-order mark, and converts the input to UTF-8 if the mark
+ * indicates UTF-16 or UTF-32. Input without a mark passes through unchanged, even if it is not
+ * text.
  *
- * <p>Reads no further ahead than what is there, so that lines come when they are typed.
+ * <p>The stream does not wait for more input than it needs, so interactive lines are available as
+ * soon as they are typed.
  */
 public final class Utf8Input extends InputStream {
 
@@ -32,7 +34,10 @@ public final class Utf8Input extends InputStream {
         this.reader = new InputStreamReader(in, charset.newDecoder());
     }
 
-    /** The same text in UTF-8; reads the first byte, and more only if a mark begins with it. */
+    /**
+     * Returns the input as UTF-8. This method reads the first byte, and reads more only while the
+     * bytes could be a byte-order mark.
+     */
     public static InputStream of(InputStream in) throws IOException {
         var start = new byte[TextEncoding.MARK_BYTES_MAX];
         int count = 0;
@@ -49,7 +54,7 @@ public final class Utf8Input extends InputStream {
         return encoding.isOther() ? new Utf8Input(rest, encoding.charset()) : rest;
     }
 
-    /** The same text in UTF-8, from an encoding that somebody named. */
+    /** Returns the input as UTF-8, converted from the given encoding. */
     public static InputStream of(InputStream in, Charset charset) throws IOException {
         return of(charset.equals(StandardCharsets.UTF_8) ? in : new Utf8Input(in, charset));
     }

@@ -1,8 +1,8 @@
 /**
- * Text as people write and save it: files with byte-order marks, in UTF-16 or with Windows line
- * ends, addresses with and without brackets, and times that are spelled in several ways.
+ * Parsers for text that people write: files with a byte-order mark or in UTF-16, JSON with
+ * comments, host addresses, sizes and durations.
  *
- * <p>Each form is read in one place, which the client, the command line and the node share, so that
- * what one of them takes the others take too. Nothing here knows the wire.
+ * <p>The client, the command line and the node share these parsers, so they all accept the same
+ * formats. Nothing in this package depends on the wire protocol.
  */
 package io.walrus.text;
