@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
+import io.walrus.client.WalrusClient;
+import io.walrus.node.junit.WalrusExtension;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -13,54 +15,68 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs each Java snippet of the Vert.x page, and the README's program, against a fresh node. A
- * snippet must print exactly the lines that its {@code // prints} comments announce.
+ * Compiles and runs the Java blocks of the pages for Java developers, and the README's program,
+ * against a fresh node. A block must print exactly the lines that its {@code // prints} comments
+ * announce. A complete program is compiled with its own imports only.
  */
 class VertxPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
+    private static final List<String> PAGES =
+            List.of("vertx.md", "java-client.md", "workers.md", "event-bus.md");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
+    private static final Pattern CLASS = Pattern.compile("(?m)^(?:public final )?class (\\w+)");
     private static final Pattern PRINTS = Pattern.compile("// prints (.*)");
     private static final String ADDRESS = "127.0.0.1:8080";
 
-    /** The nested class hides java.lang.System, so that a snippet prints to the test. */
+    /** Turns a fragment into a program. */
     private static final String TEMPLATE =
             """
             import io.vertx.core.*;
             import io.vertx.core.buffer.Buffer;
-            import io.vertx.core.eventbus.DeliveryOptions;
             import io.vertx.core.json.JsonObject;
             import io.walrus.client.*;
-            import io.walrus.client.bus.*;
-            import io.walrus.node.WalrusNode;
-            public class Snippet {
-                static class System { static java.io.PrintStream out, err; }
-                static Vertx vertx;
-                public static void run(Vertx given, java.nio.file.Path dir, java.io.PrintStream out) {
-                    vertx = given;
-                    System.out = System.err = out;
+            public final class Fragment {
+                public static void main(String[] args) {
+                    Vertx vertx = Vertx.vertx();
                     %s
+                }
+            }
+            """;
+
+    /** Hides java.lang.System, so that a program prints to the test and uses the test's Vert.x. */
+    private static final String SYSTEM =
+            """
+            public class System {
+                static io.vertx.core.Vertx vertx;
+                static java.io.PrintStream out, err;
+                public static void set(io.vertx.core.Vertx given, java.io.PrintStream printed) {
+                    vertx = given;
+                    out = err = printed;
                 }
             }
             """;
 
     private static final JavaCompiler JAVAC = ToolProvider.getSystemJavaCompiler();
 
-    /** Opens the jars once for all snippets. */
+    /** Opens the jars once for all blocks. */
     private static final StandardJavaFileManager FILES =
             JAVAC.getStandardFileManager(null, null, UTF_8);
 
@@ -71,23 +87,44 @@ class VertxPageTest {
         FILES.close();
     }
 
-    static Stream<String> snippets() throws IOException {
-        return blocksOf("node/docs/vertx.md").filter(block -> !block.contains("@Test"));
+    static List<Named<String>> snippets() throws IOException {
+        var snippets = new ArrayList<Named<String>>();
+        for (String page : PAGES) {
+            List<String> blocks = blocksOf("node/docs/" + page);
+            for (int i = 0; i < blocks.size(); i++) {
+                if (!blocks.get(i).contains("@Test")) {
+                    snippets.add(Named.of(page + ", block " + (i + 1), blocks.get(i)));
+                }
+            }
+        }
+        return snippets;
     }
 
-    @ParameterizedTest(name = "snippet {index}")
+    @ParameterizedTest(name = "{0}")
     @MethodSource("snippets")
     void snippetPrintsWhatItsCommentsSay(String snippet) throws Exception {
         List<String> expected =
                 PRINTS.matcher(snippet).results().map(line -> line.group(1)).toList();
         assertThat(expected).as("the // prints comments").isNotEmpty();
 
-        assertPrints(snippet, expected);
+        assertPrints(
+                CLASS.matcher(snippet).find() ? snippet : TEMPLATE.formatted(snippet), expected);
+    }
+
+    @Test
+    void everyPageStartsWithCompleteProgram() throws IOException {
+        for (String page : PAGES) {
+            assertThat(blocksOf("node/docs/" + page).get(0))
+                    .as(page)
+                    .startsWith("import ")
+                    .contains("public static void main(");
+        }
     }
 
     @Test
     void handlersUseTheUnorderedExecuteBlocking() throws IOException {
         assertThat(snippets())
+                .map(Named::getPayload)
                 .filteredOn(snippet -> snippet.contains("-> vertx.executeBlocking("))
                 .isNotEmpty()
                 .allMatch(snippet -> snippet.contains(", false)"));
@@ -95,51 +132,67 @@ class VertxPageTest {
 
     @Test
     void readmeProgramHandlesItsEntry() throws Exception {
-        String program =
-                blocksOf("README.md")
-                        .findFirst()
-                        .orElseThrow()
-                        .replaceAll("import .*;", "")
-                        .replace("public final class", "final class")
-                        .replace("Vertx.vertx()", "vertx");
-
-        assertPrints(program + "Mailer.main(new String[0]);", List.of("Welcome, ada@example.com"));
+        assertPrints(blocksOf("README.md").get(0), List.of("Welcome, ada@example.com"));
     }
 
-    private static Stream<String> blocksOf(String page) throws IOException {
+    @Test
+    @ExtendWith(WalrusExtension.class)
+    void junitExamplePasses(WalrusClient client) throws Exception {
+        String example =
+                blocksOf("node/docs/vertx.md").stream()
+                        .filter(block -> block.contains("@Test"))
+                        .findFirst()
+                        .orElseThrow();
+
+        try (URLClassLoader loader = compile(example)) {
+            Class<?> test = loader.loadClass(classNameOf(example));
+            ReflectionSupport.invokeMethod(
+                    test.getDeclaredMethod("storesAnOrder", WalrusClient.class),
+                    ReflectionSupport.newInstance(test),
+                    client);
+        }
+    }
+
+    private static List<String> blocksOf(String page) throws IOException {
         return JAVA_BLOCK
                 .matcher(Files.readString(ROOT.resolve(page)))
                 .results()
-                .map(block -> block.group(1));
+                .map(block -> block.group(1))
+                .toList();
     }
 
-    /** Only the ports are changed, so that the snippet uses no port of another process. */
-    private void assertPrints(String snippet, List<String> expected) throws Exception {
-        if (!snippet.contains(ADDRESS)) {
-            assertThat(snippet)
+    private static String classNameOf(String program) {
+        return CLASS.matcher(program).results().findFirst().orElseThrow().group(1);
+    }
+
+    /** Changes the ports, so that the program uses no port of another process. */
+    private void assertPrints(String program, List<String> expected) throws Exception {
+        if (!program.contains(ADDRESS)) {
+            assertThat(program)
                     .as("a client must name " + ADDRESS)
                     .doesNotContain("WalrusClientOptions", "BridgeVerticle");
             run(
-                    snippet.replace(
+                    program.replace(
                             "\"clientPort\", 8080", "\"clientPort\", 0).put(\"raftPort\", 0"),
                     expected);
             return;
         }
         try (NodeFixture node = NodeFixture.start(dir.resolve("node"))) {
-            run(snippet.replace(ADDRESS, "127.0.0.1:" + node.node().clientPort()), expected);
+            run(program.replace(ADDRESS, "127.0.0.1:" + node.node().clientPort()), expected);
         }
     }
 
-    private void run(String snippet, List<String> expected) throws Exception {
-        compile(snippet);
+    private void run(String program, List<String> expected) throws Exception {
         var printed = new ByteArrayOutputStream();
         var out = new PrintStream(printed, true, UTF_8);
         Vertx vertx = Vertx.vertx().exceptionHandler(out::println);
-        try (var loader =
-                new URLClassLoader(new URL[] {dir.toUri().toURL()}, getClass().getClassLoader())) {
-            loader.loadClass("Snippet")
-                    .getMethod("run", Vertx.class, Path.class, PrintStream.class)
-                    .invoke(null, vertx, dir.resolve("embedded"), out);
+        try (URLClassLoader loader = compile(program.replace("Vertx.vertx()", "System.vertx"))) {
+            loader.loadClass("System")
+                    .getMethod("set", Vertx.class, PrintStream.class)
+                    .invoke(null, vertx, out);
+            loader.loadClass(classNameOf(program))
+                    .getMethod("main", String[].class)
+                    .invoke(null, (Object) new String[] {dir.resolve("embedded").toString()});
             Awaitility.await()
                     .untilAsserted(
                             () ->
@@ -150,14 +203,15 @@ class VertxPageTest {
         }
     }
 
-    private void compile(String snippet) throws IOException {
-        Path source = Files.writeString(dir.resolve("Snippet.java"), TEMPLATE.formatted(snippet));
+    private URLClassLoader compile(String program) throws IOException {
+        Path source = Files.writeString(dir.resolve(classNameOf(program) + ".java"), program);
+        Path system = Files.writeString(dir.resolve("System.java"), SYSTEM);
         var errors = new StringWriter();
         List<String> options =
                 List.of("-proc:none", "-classpath", System.getProperty("java.class.path"));
-        boolean compiles =
-                JAVAC.getTask(errors, FILES, null, options, null, FILES.getJavaFileObjects(source))
-                        .call();
+        var sources = FILES.getJavaFileObjects(source, system);
+        boolean compiles = JAVAC.getTask(errors, FILES, null, options, null, sources).call();
         assertThat(compiles).as(errors.toString()).isTrue();
+        return new URLClassLoader(new URL[] {dir.toUri().toURL()}, getClass().getClassLoader());
     }
 }
