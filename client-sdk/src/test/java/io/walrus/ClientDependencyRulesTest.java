@@ -76,7 +76,7 @@ class ClientDependencyRulesTest {
     static final ArchRule onlyOneClassUsesTheLineEditor =
             noClasses()
                     .that()
-                    .doNotHaveSimpleName("ReplTerminal")
+                    .haveNameNotMatching(".*\\.ReplTerminal(\\$.*)?")
                     .and()
                     .resideInAPackage("io.walrus..")
                     .should()

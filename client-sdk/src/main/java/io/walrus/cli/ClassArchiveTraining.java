@@ -30,6 +30,8 @@ final class ClassArchiveTraining {
         new ServerConnection(new WalrusClientOptions()).close();
         SocketChannel.open().close();
         new Socket().close();
+        FastPathRequest.of(new String[] {"put", "topic", "data"}, streams.argumentCharset())
+                .frame();
         try (var jar = new JarFile(arguments[0])) {
             jar.stream()
                     .map(JarEntry::getName)
