@@ -57,7 +57,7 @@ final class CallerContextTransport implements CommandTransport {
     @Override
     public Future<Void> close() {
         verticleEnd.cancel();
-        return Contexts.onCaller(transport.close());
+        return Contexts.closingOnCaller(transport.close());
     }
 
     private <T> Future<T> here(Future<T> elsewhere) {

@@ -96,6 +96,23 @@ final class Contexts {
         }
     }
 
+    /**
+     * Returns the context for a stream or worker that the caller creates. The caller may belong to
+     * another Vert.x instance than the client, such as that of an embedded node.
+     */
+    static Context ofCaller(Vertx vertx) {
+        return Objects.requireNonNullElseGet(Vertx.currentContext(), vertx::getOrCreateContext);
+    }
+
+    /**
+     * Like {@link #onCaller}, but only for a caller on an event loop. A worker verticle may block
+     * on a close in its {@code stop} method, and a future on its own context would never complete.
+     */
+    static Future<Void> closingOnCaller(Future<Void> closing) {
+        Context caller = Vertx.currentContext();
+        return caller != null && caller.isEventLoopContext() ? on(caller, closing) : closing;
+    }
+
     /** Returns the caller's context, or the given one if the caller has none. */
     static Context currentOr(Context fallback) {
         return Objects.requireNonNullElse(Vertx.currentContext(), fallback);

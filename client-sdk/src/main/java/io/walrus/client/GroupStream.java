@@ -36,7 +36,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
     private final PullStream<TakenEntry> stream;
 
     GroupStream(Vertx vertx, TopicGroup group, TakeOptions options) {
-        Context context = vertx.getOrCreateContext();
+        Context context = Contexts.ofCaller(vertx);
         this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;

@@ -71,10 +71,7 @@ public final class GroupWorker {
             TopicGroup group,
             GroupWorkerOptions options,
             Function<TakenEntry, Future<?>> handler) {
-        // The caller may belong to another Vert.x than the client, such as that of an embedded
-        // node.
-        this.context =
-                Objects.requireNonNullElseGet(Vertx.currentContext(), vertx::getOrCreateContext);
+        this.context = Contexts.ofCaller(vertx);
         this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;
@@ -115,7 +112,7 @@ public final class GroupWorker {
         if (!closed.future().isComplete()) {
             Contexts.post(eventLoop, this::advance);
         }
-        return Contexts.onCaller(closed.future());
+        return Contexts.closingOnCaller(closed.future());
     }
 
     private Future<?> onUndeploy() {

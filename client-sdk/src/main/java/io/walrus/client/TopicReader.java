@@ -11,6 +11,7 @@ import io.vertx.core.streams.WriteStream;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collector;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>With a named cursor, the reader starts at that cursor and commits the entries whose handler
  * has returned, so each entry is delivered at least once. If the handler throws, the stream ends at
  * that entry: the cursor is not committed past it, and the {@link #exceptionHandler} receives the
- * exception. In a {@link #pipe}, an entry is committed only after its write has succeeded. {@link
- * #blockingStream} reads ahead of its consumer, so use a handler or a pipe with a named cursor.
+ * exception. In a {@link #pipe}, an entry is committed only after its write has succeeded. In a
+ * {@link #blockingStream}, it is committed only after the next entry has been requested.
  *
  * <p>A reader belongs to the topic that has the name when the reader starts. If that topic is
  * deleted, the stream fails with {@code NO_TOPIC}, even if another topic has the name by then.
@@ -57,8 +58,9 @@ public final class TopicReader implements ReadStream<Entry> {
 
     TopicReader(Vertx vertx, PinnedTransport transport, String topic, TopicReaderOptions options) {
         var client = new VerbClient(vertx, transport);
-        this.vertx = vertx;
-        this.context = vertx.getOrCreateContext();
+
+        this.context = Contexts.ofCaller(vertx);
+        this.vertx = context.owner();
         this.transport = transport;
         this.options = options;
         this.source = new BatchSource(client, topic, options.getReadBytesMax());
@@ -130,6 +132,19 @@ public final class TopicReader implements ReadStream<Entry> {
         return cursor == null
                 ? pipe
                 : new ObservedPipe<>(pipe, write -> pipedWrite = write, this::commitAfterPipe);
+    }
+
+    /**
+     * Returns the entries as a blocking stream. With a named cursor, an entry counts as processed
+     * once the stream's consumer asks for the next one. Closing the stream stops the reader.
+     */
+    @Override
+    public Stream<Entry> blockingStream() {
+        Stream<Entry> entries =
+                cursor == null
+                        ? ReadStream.super.blockingStream()
+                        : BlockingDestination.streamOf(pipe());
+        return entries.onClose(() -> handler(null));
     }
 
     /** Writes the entries to a stream, and commits as {@link #pipe} does. */

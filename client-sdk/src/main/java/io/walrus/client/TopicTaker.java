@@ -47,7 +47,7 @@ public final class TopicTaker implements ReadStream<Buffer> {
         this.options = options;
         this.stream =
                 new PullStream<>(
-                        vertx.getOrCreateContext(),
+                        Contexts.ofCaller(vertx),
                         "taker of " + topic,
                         RetryPolicy.TAKER,
                         new Gets());

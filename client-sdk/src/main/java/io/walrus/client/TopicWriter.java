@@ -56,12 +56,13 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private Throwable failure;
 
     TopicWriter(Vertx vertx, WalrusClient client, String topic, TopicWriterOptions options) {
-        this.vertx = vertx;
+
         this.topic = topic;
         this.options = options;
         this.sender = new BatchSender(client, topic);
         this.queueBytesMax = options.getQueueBytesMax();
-        this.context = vertx.getOrCreateContext();
+        this.context = Contexts.ofCaller(vertx);
+        this.vertx = context.owner();
         this.ended = Contexts.promise(context);
     }
 

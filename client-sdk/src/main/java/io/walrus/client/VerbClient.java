@@ -302,7 +302,7 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> close() {
-        return Contexts.onCaller(
+        return Contexts.closingOnCaller(
                 appends == null ? transport.close() : appends.close().eventually(transport::close));
     }
 

@@ -72,6 +72,39 @@ class VertxContractsTest {
     }
 
     @Test
+    void workerVerticleMayBlockUntilTheClientIsClosed() {
+        await(client.topics());
+
+        deploy(
+                new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER),
+                () -> client.close().toCompletionStage().toCompletableFuture().join());
+
+        assertThat(await(client.topics().otherwiseEmpty())).isNull();
+    }
+
+    @Test
+    void readerBelongsToItsVerticleEvenIfTheClientUsesAnotherVertx() {
+        Vertx other = Vertx.vertx();
+        try {
+            Promise<Context> handledOn = Promise.promise();
+            Deployable verticle =
+                    context ->
+                            Future.succeededFuture(
+                                    client.reader("t", new TopicReaderOptions())
+                                            .handler(
+                                                    entry ->
+                                                            handledOn.tryComplete(
+                                                                    Vertx.currentContext())));
+            String id = await(other.deployVerticle(verticle));
+
+            assertThat(await(handledOn.future()).owner()).isSameAs(other);
+            assertThat(handledOn.future().result().deploymentID()).isEqualTo(id);
+        } finally {
+            await(other.close());
+        }
+    }
+
+    @Test
     void acknowledgementsThatShareARequestCompleteOnTheirOwnContexts() throws InterruptedException {
         BlockingQueue<ScriptedServer.Conversation> asked = new LinkedBlockingQueue<>();
         TopicGroup group =

@@ -15,6 +15,7 @@ import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.TopicTakerOptions;
 import io.walrus.client.WalrusClient;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -183,6 +185,37 @@ class ConsumerFailuresTest {
         until(() -> !failures.isEmpty());
         assertThat(seen).containsExactly("a", "b");
         assertThat(app.takeAvailable()).containsExactlyInAnyOrder("b", "c");
+    }
+
+    @Test
+    void blockingStreamCommitsOnlyWhatItsConsumerHasProcessed() {
+        app.fill("a", "b", "c");
+        TopicReader reader = app.client.reader(app.topic, new TopicReaderOptions().setCursor("me"));
+
+        assertThatThrownBy(
+                        () ->
+                                reader.blockingStream()
+                                        .forEach(
+                                                entry -> {
+                                                    if (entry.offset() == 1) {
+                                                        throw bug;
+                                                    }
+                                                }))
+                .isSameAs(bug);
+        await(reader.commit());
+
+        assertThat(cursorOffset()).isOne();
+    }
+
+    @Test
+    void blockingStreamCommitsEverythingAtItsEnd() {
+        app.fill(IntStream.range(0, 600).mapToObj(String::valueOf).toArray(String[]::new));
+        var options = new TopicReaderOptions().setCursor("me").setEndingAtEnd(true);
+
+        assertThat(app.client.reader(app.topic, options).blockingStream().toList()).hasSize(600);
+        assertThat(cursorOffset()).isEqualTo(600);
+        assertThatThrownBy(() -> app.client.reader("missing", options).blockingStream().toList())
+                .hasMessageContaining("unknown topic");
     }
 
     @Test
