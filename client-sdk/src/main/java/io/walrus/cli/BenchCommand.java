@@ -8,7 +8,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus bench …}: how fast a server is, and whether it keeps its word meanwhile. */
 @CommandLine.Command(
         name = "bench",
-        description = "Put a load on a server and measure.",
+        description = "Run a benchmark against a server.",
         mixinStandardHelpOptions = true,
         subcommands = {BenchPutCommand.class, BenchGetCommand.class})
 final class BenchCommand implements Runnable {

@@ -14,13 +14,14 @@ import picocli.CommandLine.Spec;
 /** {@code walrus bench get TOPIC}. */
 @CommandLine.Command(
         name = "get",
-        description = "Take entries from TOPIC under its shared cursor, and measure.",
+        description = "Measure how fast entries are consumed from a topic's shared cursor.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "What it takes is gone for other readers of the shared cursor.",
-            "Ends when the topic is empty. Exits with 1 if a request failed or --verify found a broken promise.",
-            "A put that was refused or is unknown leaves a gap, which --verify cannot tell from a loss."
+            "The benchmark consumes the entries, so other readers of the shared cursor"
+                    + " will not receive them. It stops early if the topic is empty.",
+            "The exit code is 1 if a request fails or --verify finds a problem.",
+            "A put that failed or got no reply may leave a gap, which --verify reports as a lost entry."
         })
 final class BenchGetCommand implements Callable<Integer> {
 
@@ -29,20 +30,21 @@ final class BenchGetCommand implements Callable<Integer> {
     @Mixin private ServerOptions server;
     @Mixin private BenchOptions bench;
 
-    @Parameters(paramLabel = "TOPIC", description = "Where from.")
+    @Parameters(paramLabel = "TOPIC", description = "The topic to read from.")
     private String topic;
 
     @Option(
             names = "--batch",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Take up to N entries with each request. Default 1.")
+            description = "Read up to N entries per request. Default: 1.")
     private int batch;
 
     @Option(
             names = "--verify",
             description =
-                    "Check what bench put has marked: none left out, none twice, each client's in order.")
+                    "Check that the entries written by 'bench put' arrive exactly"
+                            + " once, without gaps, and in each client's order.")
     private boolean isVerified;
 
     @Override

@@ -17,14 +17,14 @@ final class BenchOptions {
             names = "--clients",
             paramLabel = "N",
             defaultValue = "10",
-            description = "Connections. Default 10.")
+            description = "Number of connections. Default: 10.")
     private int clients;
 
     @Option(
             names = "--in-flight",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Requests waiting for a reply on each connection. Default 1.")
+            description = "Maximum number of requests in flight per connection. Default: 1.")
     private int inFlight;
 
     @Option(
@@ -32,17 +32,18 @@ final class BenchOptions {
             paramLabel = "N",
             defaultValue = "0",
             description =
-                    "Requests a second in all. Latency then counts from when a request was due. Default no limit.")
+                    "Total requests per second. Latency is then measured from the"
+                            + " time a request was due. Default: unlimited.")
     private long rate;
 
     @Option(
             names = "--duration",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "How long. Default 10s, with --count no limit.")
+            description = "How long to run. Default: 10s, or unlimited with --count.")
     private Duration duration;
 
-    @Option(names = "--count", paramLabel = "N", description = "End after N requests.")
+    @Option(names = "--count", paramLabel = "N", description = "Stop after N requests.")
     private Long count;
 
     @Mixin private FormatOption output;
@@ -58,7 +59,7 @@ final class BenchOptions {
                 duration != null
                         ? duration.toMillis()
                         : count != null ? LoadOptions.UNLIMITED : DEFAULT_DURATION.toMillis();
-        Limits.check(command, "--duration (in ms)", durationMillis, 1, Long.MAX_VALUE);
+        Limits.check(command, "--duration (in milliseconds)", durationMillis, 1, Long.MAX_VALUE);
         return new LoadOptions(
                 WalrusCommand.topic(command, topic),
                 clients,

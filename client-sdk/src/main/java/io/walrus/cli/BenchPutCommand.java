@@ -17,9 +17,9 @@ import picocli.CommandLine.Spec;
 /** {@code walrus bench put TOPIC}. */
 @CommandLine.Command(
         name = "put",
-        description = "Append entries to TOPIC, which is created if need be, and measure.",
+        description = "Measure how fast entries are appended to a topic.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Exits with 1 if a request failed or --verify found a broken promise."})
+        footer = {"", "The exit code is 1 if a request fails or --verify finds a problem."})
 final class BenchPutCommand implements Callable<Integer> {
 
     private static final int VERIFIED_BYTES_MIN = 20;
@@ -29,20 +29,23 @@ final class BenchPutCommand implements Callable<Integer> {
     @Mixin private ServerOptions server;
     @Mixin private BenchOptions bench;
 
-    @Parameters(paramLabel = "TOPIC", description = "Where to; better not one that is in use.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description =
+                    "The topic to write to, which is created if necessary. Avoid topics that hold real data.")
     private String topic;
 
     @Option(
             names = "--size",
             paramLabel = "BYTES",
             defaultValue = "1024",
-            description = "How large an entry is. Default 1024.")
+            description = "Size of each entry. Default: 1024.")
     private int size;
 
     @Option(
             names = "--verify",
             description =
-                    "Read the entries back: none that was acknowledged lost, none doubled, each client's in order.")
+                    "Read the entries back, and check that no acknowledged entry is lost, duplicated or out of order.")
     private boolean isVerified;
 
     @Override
@@ -63,9 +66,9 @@ final class BenchPutCommand implements Callable<Integer> {
                         group.root(), group.root().clientOptions(command, server), load, "put")) {
             BenchReport report = new BenchReport("puts", run.measure(), load);
             if (isVerified && run.load().isStopped()) {
-                group.root().note("not read back, since it was stopped");
+                group.root().note("Skipping verification because the benchmark was interrupted.");
             } else if (isVerified) {
-                group.root().note("reading back from " + start);
+                group.root().note("Verifying the entries, starting at " + start);
                 report.add(
                         "read back",
                         ServerConnection.await(

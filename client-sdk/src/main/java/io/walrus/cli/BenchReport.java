@@ -51,12 +51,12 @@ final class BenchReport {
             root.note(
                     "walrus: "
                             + load.failures()
-                            + " requests failed, one with: "
+                            + " requests failed, for example with: "
                             + load.lastFailure().map(Throwable::getMessage).orElse("?"));
         }
         boolean isBroken = findings != null && !findings.isClean();
         if (isBroken) {
-            root.note("walrus: a promise was broken: " + sentence(findings));
+            root.note("walrus: verification failed: " + sentence(findings));
         }
         return load.failures() > 0 || isBroken ? ExitCode.REFUSED : ExitCode.OK;
     }
@@ -134,10 +134,10 @@ final class BenchReport {
 
     private static String sentence(LoadFindings found) {
         if (found.isClean()) {
-            return "%,d, none lost, none doubled, in order%s"
+            return "%,d, none lost, none duplicated, in order%s"
                     .formatted(found.found(), unmarked(found));
         }
-        return "%d found, %d lost, %d doubled, %d out of order, %d refused but there%s"
+        return "%d found, %d lost, %d duplicated, %d out of order, %d refused but stored%s"
                 .formatted(
                         found.found(),
                         found.lost(),
@@ -150,7 +150,6 @@ final class BenchReport {
     private static String unmarked(LoadFindings found) {
         return found.unmarked() == 0
                 ? ""
-                : "; %,d without a mark of bench put were not looked at"
-                        .formatted(found.unmarked());
+                : "; ignored %,d that 'bench put' did not mark".formatted(found.unmarked());
     }
 }

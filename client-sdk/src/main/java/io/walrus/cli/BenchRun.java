@@ -50,7 +50,7 @@ final class BenchRun implements AutoCloseable {
         while (!isOverWithinASecond(over)) {
             long soFar = load.entriesSoFar();
             root.note(
-                    "%4d s %,12d %ss/s %,15d in all"
+                    "%4d s %,12d %ss/s %,15d in total"
                             .formatted(
                                     (System.nanoTime() - start) / NANOS,
                                     soFar - before,

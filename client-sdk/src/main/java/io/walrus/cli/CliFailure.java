@@ -12,7 +12,7 @@ final class CliFailure extends RuntimeException {
     private static final String BROKEN_PIPE = "Broken pipe";
 
     private static final String READER_GONE =
-            "cannot write to standard output: whoever read it is gone";
+            "cannot write to standard output: the pipe was closed";
 
     private final int exitCode;
 
@@ -23,15 +23,16 @@ final class CliFailure extends RuntimeException {
 
     /** Replaces verbs of the protocol in messages by the commands for them. */
     private static String inCommands(String message) {
-        return message.replace("create it with REGISTER", "create it with the command register")
-                .replace("(SEEK moves it back)", "(cursor seek --back moves it back)")
-                .replace("STATE tells its segments", "topic describe tells its segments")
-                .replace("send AUTH <token> first", "give it with --token-file FILE")
-                .replace("does it speak TLS?", "does it speak TLS (--tls-ca FILE, or --tls)?")
-                .replace("LEAVE force leaves", "node leave --force leaves")
-                .replace("LEAVE does that", "node leave does that")
-                .replaceFirst("SKIP (\\S+) 0 0 moves", "cursor skip $1 moves")
-                .replaceFirst("REMOVE (\\d+) force gives", "node remove $1 --force gives");
+        return message.replace("create it with REGISTER", "create it with walrus topic create")
+                .replace(
+                        "(SEEK moves it back)", "(use 'walrus cursor seek --back' to move it back)")
+                .replace("STATE tells its segments", "'walrus topic describe' lists its segments")
+                .replace("send AUTH <token> first", "pass it with --token-file FILE")
+                .replace("does it speak TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
+                .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
+                .replace("LEAVE does that", "use 'walrus node leave' instead")
+                .replaceFirst("SKIP (\\S+) 0 0 moves", "'walrus cursor skip $1' moves")
+                .replaceFirst("REMOVE (\\d+) force gives", "'walrus node remove $1 --force' gives");
     }
 
     static CliFailure of(WalrusClientException failure) {

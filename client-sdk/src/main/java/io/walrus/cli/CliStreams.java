@@ -12,18 +12,19 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What the command line reads from and writes to, and what it may assume about it.
+ * The standard streams of the command line, and the properties of its terminal.
  *
- * @param in where {@code put TOPIC -} and the prompt read
- * @param out where entries and JSON go, byte for byte; may be buffered, so it is flushed before
- *     waiting
- * @param err where everything else goes
- * @param inIsTerminal a person types: the prompt edits lines and keeps a history
- * @param outShowsBlocks a person reads the output, on a terminal that shows Unicode's blocks
- * @param errIsTerminal a person watches: progress may be shown
- * @param colour help may be coloured
- * @param argumentCharset how the process decoded its arguments
- * @param historyFile where the prompt keeps its history
+ * @param in the input of {@code put TOPIC -} and of the prompt
+ * @param out receives entries and JSON, byte for byte; it may be buffered, so commands flush it
+ *     before they wait
+ * @param err receives all other messages
+ * @param inIsTerminal whether the input is a terminal, in which case the prompt offers line editing
+ *     and history
+ * @param outShowsBlocks whether the output is a terminal that can show Unicode block characters
+ * @param errIsTerminal whether {@code err} is a terminal, in which case commands may show progress
+ * @param colour whether help may be coloured
+ * @param argumentCharset the charset with which the process decoded its arguments
+ * @param historyFile the file in which the prompt saves its history
  */
 public record CliStreams(
         InputStream in,
@@ -39,8 +40,8 @@ public record CliStreams(
     private static final int OUT_BYTES = 64 << 10;
 
     /**
-     * The streams of this process; {@code NO_COLOR} is honoured, history is kept in {@code
-     * ~/.walrus_history}.
+     * Returns the streams of this process. Setting {@code NO_COLOR} turns colours off, and the
+     * history is saved in {@code ~/.walrus_history}.
      */
     public static CliStreams ofProcess(Map<String, String> environment) {
         boolean outIsTerminal = TerminalCheck.isTerminal(1);

@@ -8,6 +8,6 @@ final class CliVersion implements CommandLine.IVersionProvider {
     @Override
     public String[] getVersion() {
         String version = CliVersion.class.getPackage().getImplementationVersion();
-        return new String[] {"walrus " + (version == null ? "(not from a jar)" : version)};
+        return new String[] {"walrus " + (version == null ? "(development build)" : version)};
     }
 }

@@ -11,8 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster …}: how the cluster stands. */
 @CommandLine.Command(
         name = "cluster",
-        description =
-                "Show how the cluster stands, and set how many replicas and how much it keeps.",
+        description = "Inspect the cluster, and set its default replication and retention.",
         mixinStandardHelpOptions = true,
         subcommands = {
             ClusterInfoCommand.class,

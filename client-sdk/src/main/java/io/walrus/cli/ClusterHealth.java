@@ -149,10 +149,13 @@ record ClusterHealth(
     private static void addNodeProblems(List<String> problems, List<NodeAnswer> nodes) {
         for (NodeAnswer node : nodes) {
             if (node.view() == null) {
-                problems.add("node " + node.id() + " at " + node.address() + " does not answer");
+                problems.add("node " + node.id() + " at " + node.address() + " is not responding");
             } else if (node.view().nodeId() != null && node.view().nodeId() != node.id()) {
                 problems.add(
-                        "node " + node.view().nodeId() + " answers in the place of " + node.id());
+                        "node "
+                                + node.view().nodeId()
+                                + " responds at the address of node "
+                                + node.id());
             } else {
                 node.view()
                         .stalls()
@@ -164,7 +167,7 @@ record ClusterHealth(
     private static void addLeaderProblems(
             List<String> problems, ClusterView cluster, List<NodeAnswer> nodes) {
         if (!cluster.hasLeader()) {
-            problems.add("node " + cluster.nodeId() + " knows no metadata leader");
+            problems.add("node " + cluster.nodeId() + " does not know of a metadata leader");
         }
         Set<Integer> leaders =
                 nodes.stream()
@@ -172,7 +175,7 @@ record ClusterHealth(
                         .map(node -> node.view().leader())
                         .collect(Collectors.toSet());
         if (leaders.size() > 1) {
-            problems.add("the nodes name different metadata leaders: " + leaders);
+            problems.add("the nodes disagree about the metadata leader: " + leaders);
         }
     }
 
@@ -187,11 +190,11 @@ record ClusterHealth(
                 (topic, state) -> {
                     Integer leader = state.getInteger("leader_node");
                     if (leader == null || silent.contains(leader)) {
-                        problems.add("topic " + topic + " is led by no node that answers");
+                        problems.add("topic " + topic + " has no reachable leader");
                     }
                     JsonArray missing = state.getJsonArray("missing_segments");
                     if (missing != null && !missing.isEmpty()) {
-                        problems.add("topic " + topic + " misses segments " + missing.encode());
+                        problems.add("topic " + topic + " is missing segments " + missing.encode());
                     }
                 });
     }

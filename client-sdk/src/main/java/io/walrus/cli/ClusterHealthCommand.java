@@ -13,10 +13,9 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster health}. */
 @CommandLine.Command(
         name = "health",
-        description =
-                "Ask every node, look at every topic, and say in one sentence whether all is well.",
+        description = "Check every node and topic, and report whether the cluster is healthy.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Exits with 1 if it is not."})
+        footer = {"", "The exit code is 1 if the cluster is not healthy."})
 final class ClusterHealthCommand implements Callable<Integer> {
 
     @ParentCommand private ClusterCommand group;

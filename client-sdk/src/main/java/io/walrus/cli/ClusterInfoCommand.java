@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster info}. */
 @CommandLine.Command(
         name = "info",
-        description = "Show what the asked node says of itself and of the cluster.",
+        description = "Show a summary of the cluster, as seen by the node at --addr.",
         mixinStandardHelpOptions = true)
 final class ClusterInfoCommand implements Runnable {
 
@@ -22,7 +22,8 @@ final class ClusterInfoCommand implements Runnable {
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "table (the default) or json: the whole of METRICS.")
+            description =
+                    "Output format: table (default), or json for the full output of 'walrus metrics'.")
     private OutputFormat format;
 
     @Override

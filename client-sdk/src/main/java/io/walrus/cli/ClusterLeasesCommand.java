@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster leases}. */
 @CommandLine.Command(
         name = "leases",
-        description = "Show which node may write the open segment of each topic.",
+        description = "Show which node holds the write lease for each topic.",
         mixinStandardHelpOptions = true)
 final class ClusterLeasesCommand implements Runnable {
 
@@ -21,7 +21,10 @@ final class ClusterLeasesCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Option(names = "--node", paramLabel = "ID", description = "Only what this node leads.")
+    @Option(
+            names = "--node",
+            paramLabel = "ID",
+            description = "Show only the topics that this node leads.")
     private Integer node;
 
     @Mixin private FormatOption output;

@@ -10,7 +10,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster nodes}. */
 @CommandLine.Command(
         name = "nodes",
-        description = "Show the nodes, where they listen, and how far each has the metadata.",
+        description =
+                "List the nodes with their addresses, roles and metadata replication progress.",
         mixinStandardHelpOptions = true)
 final class ClusterNodesCommand implements Runnable {
 
@@ -22,7 +23,8 @@ final class ClusterNodesCommand implements Runnable {
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "table (the default) or json: the whole of METRICS.")
+            description =
+                    "Output format: table (default), or json for the full output of 'walrus metrics'.")
     private OutputFormat format;
 
     @Override

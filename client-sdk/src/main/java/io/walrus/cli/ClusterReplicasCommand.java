@@ -11,8 +11,8 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "replicas",
         description = {
-            "Set how many nodes have each segment.",
-            "A topic with a number of its own ('walrus topic replicas') keeps it."
+            "Set the default number of replicas per segment.",
+            "To override it for one topic, use 'walrus topic replicas'."
         },
         mixinStandardHelpOptions = true)
 final class ClusterReplicasCommand implements Runnable {
@@ -20,7 +20,7 @@ final class ClusterReplicasCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "N", description = "1 to 7.")
+    @Parameters(paramLabel = "N", description = "The number of replicas, from 1 to 7.")
     private String replicas;
 
     @Override

@@ -15,8 +15,8 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "retention",
         description = {
-            "Set how much is kept of each topic, or show it.",
-            "A topic with a rule of its own ('walrus topic retention') keeps it."
+            "Show or set the default retention rule.",
+            "To override it for one topic, use 'walrus topic retention'."
         },
         mixinStandardHelpOptions = true)
 final class ClusterRetentionCommand implements Runnable {
@@ -25,7 +25,9 @@ final class ClusterRetentionCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private KeepOptions keep;
 
-    @Option(names = "--dry-run", description = "Only say what would be removed now.")
+    @Option(
+            names = "--dry-run",
+            description = "Show what would be removed now, without changing anything.")
     private boolean isTrial;
 
     @Override

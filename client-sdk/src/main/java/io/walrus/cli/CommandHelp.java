@@ -40,7 +40,8 @@ final class CommandHelp extends Help {
         return optionListExcludingGroups(own)
                 + (server.isEmpty()
                         ? ""
-                        : "%nThe server:%n".formatted() + optionListExcludingGroups(server));
+                        : "%nConnection options:%n".formatted()
+                                + optionListExcludingGroups(server));
     }
 
     private static OptionSpec documented(OptionSpec option) {

@@ -11,11 +11,11 @@ import picocli.CommandLine.Spec;
 /** {@code walrus completion bash|zsh}: a script for a shell. */
 @CommandLine.Command(
         name = "completion",
-        description = "Print a script that makes a shell complete the commands and options.",
+        description = "Print a shell script that enables Tab completion.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Wants a command named walrus, such as the launcher or an alias. Then, in bash or zsh:",
+            "The script requires a command or alias named walrus. To load it in bash or zsh, run:",
             "  source <(walrus completion bash)"
         })
 final class CompletionCommand implements Runnable {
@@ -25,14 +25,14 @@ final class CompletionCommand implements Runnable {
     @ParentCommand private WalrusCommand root;
     @Spec private CommandSpec spec;
 
-    @Parameters(paramLabel = "SHELL", description = "bash or zsh.")
+    @Parameters(paramLabel = "SHELL", description = "The shell: bash or zsh.")
     private String shell;
 
     @Override
     public void run() {
         if (!SHELLS.contains(shell)) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "SHELL: bash or zsh is wanted; came: '" + shell + "'");
+                    spec.commandLine(), "SHELL must be bash or zsh, got '" + shell + "'");
         }
         // One script serves both: it turns zsh's bash completion on by itself.
         root.writeLine(AutoComplete.bash("walrus", spec.root().commandLine()).stripTrailing());

@@ -8,7 +8,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cursor …}: the named cursors of a topic, and its shared one. */
 @CommandLine.Command(
         name = "cursor",
-        description = "List and move the named cursors of a topic, and move its shared one.",
+        description = "Manage a topic's named cursors and its shared cursor.",
         mixinStandardHelpOptions = true,
         subcommands = {CursorListCommand.class, CursorCommitCommand.class, CursorSkipCommand.class})
 final class CursorCommand implements Runnable {

@@ -15,11 +15,13 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cursor commit TOPIC CURSOR PLACE}, and the same by the name of {@code seek}. */
 @CommandLine.Command(
         name = "commit",
-        description = "Move a named cursor forward, creating it if there is none; or back.",
+        description = "Move a named cursor, creating it if necessary.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "A cursor goes back only with --back. A reader that is open then does not move it on again: it is told, within two seconds, and ends."
+            "A cursor moves backward only with --back. A reader that"
+                    + " has the cursor open then fails within two seconds, and"
+                    + " does not move the cursor forward again."
         })
 final class CursorCommitCommand implements Runnable {
 
@@ -27,22 +29,22 @@ final class CursorCommitCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
-    @Parameters(index = "1", paramLabel = "CURSOR", description = "The cursor's name.")
+    @Parameters(index = "1", paramLabel = "CURSOR", description = "The name of the cursor.")
     private String name;
 
     @Parameters(
             index = "2",
             paramLabel = "PLACE",
             description =
-                    "The next entry its reader wants: SEGMENT:OFFSET, beginning, end, or a time such as -1h.")
+                    "The next entry to read: SEGMENT:OFFSET, beginning, end, or a time such as -1h.")
     private String text;
 
     @Option(
             names = "--back",
-            description = "Move it back if need be: its reader gets again what it has had.")
+            description = "Allow the cursor to move backward, so that entries are read again.")
     private boolean isBackAllowed;
 
     @Override
@@ -75,10 +77,9 @@ final class CursorCommitCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     topic
-                            + " has no cursor "
+                            + " has no cursor named "
                             + name
-                            + "; 'walrus cursor list' shows those there are, and without --back it"
-                            + " is created");
+                            + "; list its cursors with 'walrus cursor list', or omit --back to create this one");
         }
         return new Command.Seek(
                 topic,

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cursor list TOPIC}. */
 @CommandLine.Command(
         name = "list",
-        description = "Show the named cursors of a topic, and how far each is behind its end.",
+        description = "List a topic's named cursors, and show how far each is behind.",
         mixinStandardHelpOptions = true)
 final class CursorListCommand implements Runnable {
 
@@ -26,7 +26,7 @@ final class CursorListCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Mixin private FormatOption output;
@@ -44,7 +44,7 @@ final class CursorListCommand implements Runnable {
         if (output.format() == OutputFormat.JSON) {
             group.root().writeLine(places.encode());
         } else if (places.isEmpty()) {
-            group.root().note("EMPTY: " + topic + " has no named cursor");
+            group.root().note("EMPTY: " + topic + " has no named cursors");
         } else {
             group.root().writeLine(table(places));
         }

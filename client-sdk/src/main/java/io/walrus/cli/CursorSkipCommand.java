@@ -14,16 +14,20 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "skip",
         description =
-                "Move the shared cursor of a topic, the one that get advances, past entries that are gone; or forward to a place.",
+                "Move a topic's shared cursor forward, past missing entries or to a given place.",
         mixinStandardHelpOptions = true,
-        footer = {"", "For good: it never goes back, and get brings nothing that it has passed."})
+        footer = {
+            "",
+            "The shared cursor is the one that 'walrus get' advances. It never moves"
+                    + " backward, so 'walrus get' will not return the skipped entries."
+        })
 final class CursorSkipCommand implements Runnable {
 
     @ParentCommand private CursorCommand group;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Parameters(
@@ -31,7 +35,8 @@ final class CursorSkipCommand implements Runnable {
             arity = "0..1",
             paramLabel = "PLACE",
             description =
-                    "The next entry that get brings: SEGMENT:OFFSET, end, or a time such as -1h. Without it: the first one that is still there.")
+                    "The next entry for 'walrus get': SEGMENT:OFFSET, end, or a time"
+                            + " such as -1h. Default: the next entry that still exists.")
     private String text;
 
     @Override

@@ -16,8 +16,7 @@ final class DurationConverter implements CommandLine.ITypeConverter<Duration> {
                 .orElseThrow(
                         () ->
                                 new CommandLine.TypeConversionException(
-                                        "a time is a number with ms, s, m, h or d, such as 500ms, 10s"
-                                                + " or 1h30m; came: '"
+                                        "expected a duration with a unit (ms, s, m, h or d), such as 500ms, 10s or 1h30m, got '"
                                                 + text
                                                 + "'"));
     }

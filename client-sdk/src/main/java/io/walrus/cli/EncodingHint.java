@@ -12,8 +12,7 @@ import java.util.function.Consumer;
 final class EncodingHint {
 
     private static final String CURE =
-            "; it is sent as it is. --encoding %s converts such an input, --raw sends it without"
-                    + " this hint";
+            " and is sent unchanged. Use --encoding %s to convert the input, or --raw to suppress this warning.";
 
     private final Consumer<String> out;
     private boolean isTold;
@@ -29,8 +28,8 @@ final class EncodingHint {
         if (number == 1 && hasOldLineEnd(line)) {
             isTold = true;
             out.accept(
-                    "walrus: line 1 has a \\r in it and is one entry; --separator '\\r' sends an entry"
-                            + " for each, --raw sends it without this hint");
+                    "walrus: line 1 contains \\r and is sent as one entry. Use --separator"
+                            + " '\\r' to split it, or --raw to suppress this warning.");
             return;
         }
         if (isPlain(line)) {
@@ -41,7 +40,7 @@ final class EncodingHint {
         } else if (hasZeroInEveryPair(line, 0)) {
             tell(number, "looks like UTF-16 without a byte-order mark", "UTF-16BE");
         } else if (!isUtf8(line)) {
-            tell(number, "is not UTF-8", "windows-1252");
+            tell(number, "is not valid UTF-8", "windows-1252");
         }
     }
 

@@ -196,8 +196,8 @@ final class EntryLineParser {
         } catch (CharacterCodingException malformed) {
             throw invalid(
                     chars.get(chars.position()) == NOT_UTF8.charAt(0)
-                            ? ("\"%s\" must be UTF-8, found other bytes at character %d; name the file's"
-                                            + " encoding, as in --encoding windows-1252")
+                            ? ("\"%s\" must be UTF-8, found other bytes at character %d; specify"
+                                            + " the file's encoding, as in --encoding windows-1252")
                                     .formatted(field, chars.position() + 1)
                             : "\"%s\" must be valid Unicode, found the lone surrogate \\u%04x"
                                     .formatted(field, (int) chars.get(chars.position())));

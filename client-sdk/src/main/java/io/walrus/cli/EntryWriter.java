@@ -38,4 +38,9 @@ final class EntryWriter {
     void note(String text) {
         streams.err().println(text);
     }
+
+    /** Formats a number of entries for a message, such as "1 entry" or "1,000 entries". */
+    static String counted(long entries) {
+        return entries == 1 ? "1 entry" : "%,d entries".formatted(entries);
+    }
 }

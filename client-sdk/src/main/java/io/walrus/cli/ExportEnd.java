@@ -56,8 +56,8 @@ record ExportEnd(
         throw refused(
                 file,
                 gzip.damage(),
-                ("Name another file; or, if the topic still has the later entries, discard them with"
-                                + " 'truncate -s %d %s' and run the export again")
+                ("Choose another file. Alternatively, if the topic still has the later entries,"
+                                + " discard them with 'truncate -s %d %s' and run the export again")
                         .formatted(gzip.verifiedEnd(), file));
     }
 
@@ -114,7 +114,7 @@ record ExportEnd(
     }
 
     private static CliFailure refused(Path file, String why) {
-        return refused(file, why, "Name another file, or remove this one");
+        return refused(file, why, "Choose another file, or remove this one");
     }
 
     private static CliFailure refused(Path file, String why, String cure) {

@@ -21,7 +21,7 @@ final class FailurePrinter
         err.println(
                 "Try '"
                         + command.getCommandSpec().qualifiedName()
-                        + " --help' for how it is used.");
+                        + " --help' for more information.");
         err.flush();
         return ExitCode.USAGE;
     }
@@ -35,8 +35,11 @@ final class FailurePrinter
             }
             return print(command, known.getMessage(), known.exitCode());
         }
-        LOGGER.log(System.Logger.Level.ERROR, "a command failed in an unforeseen way", failure);
-        return print(command, "unforeseen failure, see the log: " + failure, ExitCode.REFUSED);
+        LOGGER.log(System.Logger.Level.ERROR, "The command failed unexpectedly", failure);
+        return print(
+                command,
+                "unexpected error (see the log for details): " + failure,
+                ExitCode.REFUSED);
     }
 
     /**
@@ -81,9 +84,9 @@ final class FailurePrinter
             return unmatched.getMessage();
         }
         if (!command.getSubcommands().isEmpty()) {
-            return "there is no command '" + words.get(0) + "' here";
+            return "unknown command '" + words.get(0) + "'";
         }
-        return "'%s' takes no more arguments; came: %s%s"
+        return "too many arguments for '%s': %s%s"
                 .formatted(
                         command.getCommandSpec().qualifiedName().replaceFirst("^walrus ", ""),
                         String.join(" ", words),
@@ -93,13 +96,13 @@ final class FailurePrinter
     /** A hint for common causes of superfluous arguments. */
     private static String instead(Object command, List<String> words) {
         if (words.get(0).matches("[0-9]{1,2}:[0-9]{2}.*|ago")) {
-            return "; quote a time of several words: '2026-03-01 12:30'";
+            return "; put quotes around a time that contains spaces: '2026-03-01 12:30'";
         }
         if (command instanceof PutCommand) {
-            return "; quote an entry of several words: put TOPIC 'two words'";
+            return "; put quotes around an entry that contains spaces: put TOPIC 'two words'";
         }
         return command instanceof NodeDrainCommand || command instanceof NodeLeaveCommand
-                ? "; it is the node at --addr HOST:PORT that does it"
+                ? "; select the node with --addr HOST:PORT"
                 : "";
     }
 }

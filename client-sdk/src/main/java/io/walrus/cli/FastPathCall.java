@@ -158,7 +158,7 @@ final class FastPathCall {
             if (reply instanceof Reply.Err err) {
                 return ServerConnection.refused(err);
             }
-            throw new IllegalStateException("a good reply was not understood: " + reply);
+            throw new IllegalStateException("unexpected reply: " + reply);
         } catch (MalformedReplyException malformed) {
             return CliFailure.of(
                     WalrusClientException.sent(

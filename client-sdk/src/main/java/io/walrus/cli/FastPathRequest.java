@@ -120,7 +120,7 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
             case GET -> new Command.Get(topic);
             case STATE -> new Command.State(topic);
             case METRICS -> new Command.Metrics();
-            default -> throw new IllegalStateException("no plain request: " + verb);
+            default -> throw new IllegalStateException("the fast path does not support " + verb);
         };
     }
 

@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus fetch TOPIC SEGMENT OFFSET}. */
 @CommandLine.Command(
         name = "fetch",
-        description = "Read one entry by its place; no cursor moves.",
+        description = "Print the entry at a segment and offset, without moving a cursor.",
         mixinStandardHelpOptions = true)
 final class FetchCommand implements Runnable {
 
@@ -21,16 +21,19 @@ final class FetchCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
-    @Parameters(index = "1", paramLabel = "SEGMENT", description = "The segment's number, from 1.")
+    @Parameters(
+            index = "1",
+            paramLabel = "SEGMENT",
+            description = "The segment number, starting at 1.")
     private int segment;
 
     @Parameters(
             index = "2",
             paramLabel = "OFFSET",
-            description = "The offset within the segment, from 0.")
+            description = "The offset within the segment, starting at 0.")
     private long offset;
 
     @Override

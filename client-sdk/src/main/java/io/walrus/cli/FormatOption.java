@@ -9,7 +9,7 @@ final class FormatOption {
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "table (the default) or json.")
+            description = "Output format: table (default) or json.")
     private OutputFormat format;
 
     OutputFormat format() {

@@ -58,8 +58,8 @@ record FrameLimit(int bytesMax, int marginBytes) {
                                 entry.length() + HEADER_BYTES_MAX - marginBytes);
         if (needed > bytesMax) {
             throw new IllegalArgumentException(
-                    ("the entry has %d bytes, which needs a frameBytesMax of at least %d on the nodes,"
-                                    + " but it is %d; raise it%s")
+                    ("the entry is %d bytes long and requires a frameBytesMax of"
+                                    + " at least %d, but the nodes use %d; raise it%s")
                             .formatted(
                                     entry.length(),
                                     needed,

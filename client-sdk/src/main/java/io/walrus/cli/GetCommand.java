@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus get TOPIC}: takes entries and prints each with a newline. */
 @CommandLine.Command(
         name = "get",
-        description = "Take the next entries under the topic's shared cursor, which moves on.",
+        description = "Consume the next entries of a topic, advancing its shared cursor.",
         mixinStandardHelpOptions = true)
 final class GetCommand implements Runnable {
 
@@ -32,25 +32,26 @@ final class GetCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Option(
             names = "-n",
             paramLabel = "N",
-            description = "How many, at most. Default 1, with --follow no limit.")
+            description =
+                    "Maximum number of entries to read. Default: 1, or unlimited with --follow.")
     private Long count;
 
     @Option(
             names = {"-f", "--follow"},
-            description = "Go on when the topic is empty, and wait for more.")
+            description = "Keep waiting for new entries at the end of the topic.")
     private boolean isFollowing;
 
     @Option(
             names = "--until-idle",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "With --follow: end when nothing came for so long.")
+            description = "With --follow, stop when no entry has arrived for this long.")
     private Duration untilIdle;
 
     private boolean serverCanWait;
@@ -89,18 +90,18 @@ final class GetCommand implements Runnable {
     static String nothingMore(String topic, long printed) {
         return "EMPTY: "
                 + topic
-                + " has no further entry"
-                + (printed == 0 ? "" : " after " + printed);
+                + " has no more entries"
+                + (printed == 0 ? "" : " (read " + printed + ")");
     }
 
     private long wanted() {
         if (count != null && count < 1) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "-n: at least 1 is wanted; came: " + count);
+                    spec.commandLine(), "-n must be at least 1, got " + count);
         }
         if (untilIdle != null && !isFollowing) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--until-idle goes with --follow");
+                    spec.commandLine(), "--until-idle requires --follow");
         }
         return count != null ? count : isFollowing ? Long.MAX_VALUE : 1;
     }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group create TOPIC GROUP}. */
 @CommandLine.Command(
         name = "create",
-        description = "Create a group, or change the given settings of an existing one.",
+        description = "Create a group, or change the settings of an existing one.",
         mixinStandardHelpOptions = true)
 final class GroupCreateCommand implements Runnable {
 
@@ -28,26 +28,30 @@ final class GroupCreateCommand implements Runnable {
             names = "--from",
             paramLabel = "PLACE",
             description =
-                    "The first entry of a new group: beginning, end, SEGMENT:OFFSET or a time such as -1h. Default beginning. An existing group cannot be moved.")
+                    "Where a new group starts: SEGMENT:OFFSET, beginning, end, or a time such as"
+                            + " -1h. An existing group cannot be moved. Default: beginning.")
     private String from;
 
     @Option(
             names = "--deliveries",
             paramLabel = "N",
             description =
-                    "After this many deliveries without an acknowledgement an entry becomes a dead letter; 0: never. Default for a new group: 10.")
+                    "Dead-letter an entry after N deliveries without an"
+                            + " acknowledgement, or never if N is 0. Default for a new group: 10.")
     private Integer deliveries;
 
     @Option(
             names = "--dead-letters",
-            paramLabel = "TOPIC",
-            description = "The topic for dead letters. Default for a new group: TOPIC.GROUP.dead.")
+            paramLabel = "NAME",
+            description =
+                    "The topic that receives dead letters. Default for a new group: TOPIC.GROUP.dead.")
     private String deadLetters;
 
     @Option(
             names = "--by-key",
             description =
-                    "Keep the order of each key: an entry comes when those before it with its key are done. Only for a new group.")
+                    "Deliver entries that have the same key one at a time, in"
+                            + " order. This can only be set for a new group.")
     private boolean isByKey;
 
     @Override
@@ -84,7 +88,8 @@ final class GroupCreateCommand implements Runnable {
             return switch (err.code()) {
                 case NO_GROUP, NO_TOPIC -> "OK";
                 case FORBIDDEN ->
-                        "warning: this token may not see whether %s existed; if it did, --from was not applied"
+                        ("warning: this token is not allowed to check whether %s"
+                                        + " already existed; if it did, --from was not applied")
                                 .formatted(group);
                 default -> throw ServerConnection.refused(err);
             };

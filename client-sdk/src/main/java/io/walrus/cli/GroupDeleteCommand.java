@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group delete TOPIC GROUP}. */
 @CommandLine.Command(
         name = "delete",
-        description = "Remove a group with all that it knows; the topic and dead letters stay.",
+        description = "Delete a group and its progress. The topic and the dead letters are kept.",
         mixinStandardHelpOptions = true)
 final class GroupDeleteCommand implements Runnable {
 
@@ -19,7 +19,9 @@ final class GroupDeleteCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private GroupName group;
 
-    @Option(names = "--yes", description = "Yes, for good. Without it nothing is done.")
+    @Option(
+            names = "--yes",
+            description = "Confirm the deletion, which cannot be undone. This option is required.")
     private boolean isMeant;
 
     @Override
@@ -28,7 +30,7 @@ final class GroupDeleteCommand implements Runnable {
         if (!isMeant) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
-                    "this removes " + group + " for good; add --yes if that is meant");
+                    "this permanently deletes " + group + "; add --yes to confirm");
         }
         ServerConnection connection = parent.root().connect(spec.commandLine(), server);
         ServerConnection.await(group.in(connection).delete());

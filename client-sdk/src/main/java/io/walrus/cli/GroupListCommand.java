@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group list TOPIC}. */
 @CommandLine.Command(
         name = "list",
-        description = "Show the groups of a topic, and what waits for their workers.",
+        description = "List a topic's groups and their backlogs.",
         mixinStandardHelpOptions = true)
 final class GroupListCommand implements Runnable {
 
@@ -23,7 +23,7 @@ final class GroupListCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Mixin private FormatOption output;
@@ -40,7 +40,7 @@ final class GroupListCommand implements Runnable {
         if (output.format() == OutputFormat.JSON) {
             parent.root().writeLine(groups.encode());
         } else if (groups.isEmpty()) {
-            parent.root().note("EMPTY: " + topic + " has no group");
+            parent.root().note("EMPTY: " + topic + " has no groups");
         } else {
             parent.root().writeLine(table(groups));
         }

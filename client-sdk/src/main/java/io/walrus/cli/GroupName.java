@@ -8,10 +8,10 @@ import picocli.CommandLine.Parameters;
 /** The topic and the group that a command is about. */
 final class GroupName {
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
-    @Parameters(index = "1", paramLabel = "GROUP", description = "The group's name.")
+    @Parameters(index = "1", paramLabel = "GROUP", description = "The name of the group.")
     private String name;
 
     String topic() {

@@ -9,7 +9,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group redrive TOPIC GROUP}. */
 @CommandLine.Command(
         name = "redrive",
-        description = "Deliver the dead letters of a group again, as if for the first time.",
+        description = "Redeliver a group's dead letters, resetting their delivery counts.",
         mixinStandardHelpOptions = true)
 final class GroupRedriveCommand implements Runnable {
 

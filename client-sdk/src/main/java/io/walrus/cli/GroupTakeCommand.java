@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group take TOPIC GROUP}. */
 @CommandLine.Command(
         name = "take",
-        description = "Take entries as a worker of a group: write them, then acknowledge them.",
+        description = "Take entries from a group, print them, and acknowledge them.",
         mixinStandardHelpOptions = true)
 final class GroupTakeCommand implements Runnable {
 
@@ -28,7 +28,7 @@ final class GroupTakeCommand implements Runnable {
             names = {"-n", "--count"},
             paramLabel = "N",
             defaultValue = "1",
-            description = "How many entries at most, 1 to 2000. Default 1.")
+            description = "Maximum number of entries to take, from 1 to 2000. Default: 1.")
     private int count;
 
     @Option(
@@ -36,12 +36,15 @@ final class GroupTakeCommand implements Runnable {
             paramLabel = "TIME",
             defaultValue = "0",
             converter = DurationConverter.class,
-            description = "How long to wait if there is none, up to a minute. Default: not at all.")
+            description =
+                    "How long to wait if no entry is available, up to one minute. Default: do not wait.")
     private Duration wait;
 
     @Option(
             names = "--give-back",
-            description = "Give them back instead: they come again, and this delivery counts.")
+            description =
+                    "Return the entries to the group instead of acknowledging them."
+                            + " This delivery still counts toward the delivery limit.")
     private boolean isGivenBack;
 
     @Mixin private OutputOptions output;
@@ -64,7 +67,7 @@ final class GroupTakeCommand implements Runnable {
             throw new CommandLine.ParameterException(command, illegal.getMessage());
         }
         if (taken.isEmpty()) {
-            parent.root().note("EMPTY: nothing waits for " + group);
+            parent.root().note("EMPTY: no entries are available for " + group);
             return;
         }
         taken.forEach(entry -> parent.root().writeEntry(entry.payload(), output.separator()));

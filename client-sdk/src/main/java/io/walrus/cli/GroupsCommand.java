@@ -8,7 +8,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus group …}: workers that share the entries of a topic. */
 @CommandLine.Command(
         name = "group",
-        description = "Let workers share the entries of a topic, and see how they get on.",
+        description = "Manage groups, whose workers share the entries of a topic.",
         mixinStandardHelpOptions = true,
         subcommands = {
             GroupCreateCommand.class,

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus help COMMAND...}. Unlike picocli's own, it follows nested commands. */
 @CommandLine.Command(
         name = "help",
-        description = "Show the help of a command, such as: walrus help group take")
+        description = "Show the help for a command, as in 'walrus help group take'.")
 final class HelpCommand implements Runnable {
 
     @SuppressWarnings("NullAway.Init") // Set by picocli.
@@ -25,7 +25,7 @@ final class HelpCommand implements Runnable {
             description = "Show this help message and exit.")
     private boolean isHelpRequested;
 
-    @Parameters(paramLabel = "COMMAND", description = "The command and its subcommands.")
+    @Parameters(paramLabel = "COMMAND", description = "The command, followed by any subcommands.")
     private final List<String> names = new ArrayList<>();
 
     @Override

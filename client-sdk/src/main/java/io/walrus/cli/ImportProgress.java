@@ -68,7 +68,7 @@ record ImportProgress(
             throw new CliFailure(
                     ExitCode.USAGE,
                     file
-                            + " does not tell how far an import has come; remove it to import from the first line");
+                            + " is not a valid progress file; remove it to import from the first line");
         }
     }
 

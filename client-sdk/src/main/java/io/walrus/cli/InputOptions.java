@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 /** How an input becomes entries: where one ends, and what its bytes mean. */
 final class InputOptions {
 
-    @Option(names = "--whole", description = "Send all of the input, byte for byte, as one entry.")
+    @Option(names = "--whole", description = "Send the whole input as one entry, byte for byte.")
     private boolean isWhole;
 
     @Option(
@@ -20,8 +20,7 @@ final class InputOptions {
             paramLabel = "SEP",
             converter = Separator.Converter.class,
             description =
-                    "What ends an entry in the input, such as '\\0' or '\\n\\n'. Default a line's end:"
-                            + " \\n or \\r\\n.")
+                    "The separator between entries in the input, such as '\\0' or '\\n\\n'. Default: \\n or \\r\\n.")
     private Separator separator;
 
     @Option(
@@ -29,14 +28,16 @@ final class InputOptions {
             paramLabel = "NAME",
             converter = CharsetConverter.class,
             description =
-                    "Convert the input from this encoding, such as windows-1252, to UTF-8. Default as"
-                            + " its byte-order mark says, else send its bytes as they are.")
+                    "Convert the input to UTF-8 from this encoding, such as"
+                            + " windows-1252. By default, the input is converted only"
+                            + " if it starts with a byte-order mark.")
     private Charset encoding;
 
     @Option(
             names = "--raw",
             description =
-                    "Keep every byte of a line but its \\n: a \\r before it, a byte-order mark, UTF-16.")
+                    "Keep every byte of a line except the final \\n. A \\r or"
+                            + " byte-order mark is kept, and UTF-16 is not converted.")
     private boolean isRaw;
 
     boolean isWhole() {
@@ -52,17 +53,15 @@ final class InputOptions {
         if (separator != null && separator.isEmpty()) {
             throw new CommandLine.ParameterException(
                     command,
-                    "--separator: one byte or more is wanted; --whole sends all of the input as one"
-                            + " entry");
+                    "--separator must not be empty; use --whole to send the whole input as one entry");
         }
         if (isWhole && (isRaw || separator != null || encoding != null)) {
             throw new CommandLine.ParameterException(
-                    command,
-                    "--whole sends the input as it is; leave --separator, --encoding and --raw out");
+                    command, "--whole cannot be combined with --separator, --encoding or --raw");
         }
         if (isRaw && encoding != null) {
             throw new CommandLine.ParameterException(
-                    command, "--encoding converts and --raw does not; one of them is wanted");
+                    command, "--encoding cannot be combined with --raw");
         }
     }
 
@@ -92,9 +91,9 @@ final class InputOptions {
                 return Charset.forName(name);
             } catch (IllegalArgumentException unknown) {
                 throw new CommandLine.TypeConversionException(
-                        "an encoding such as "
+                        "expected an encoding such as "
                                 + String.join(", ", EXAMPLES)
-                                + " is wanted; came: '"
+                                + ", got '"
                                 + name
                                 + "'");
             }

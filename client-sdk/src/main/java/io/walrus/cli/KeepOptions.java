@@ -15,37 +15,39 @@ final class KeepOptions {
             names = "--keep-age",
             paramLabel = "TIME",
             converter = AgeConverter.class,
-            description = "Remove entries that are older, such as 7d or 12h.")
+            description = "Remove entries older than this, such as 7d or 12h.")
     private Age age;
 
     @Option(
             names = "--keep-bytes",
             paramLabel = "SIZE",
-            description = "Remove the oldest beyond this size of one replica, such as 10GiB.")
+            description =
+                    "Remove the oldest entries when a topic exceeds this size per replica, such as 10GiB.")
     private String bytes;
 
     @Option(
             names = "--keep-entries",
             paramLabel = "N",
-            description = "Remove the oldest beyond so many entries.")
+            description = "Remove the oldest entries when a topic has more than N.")
     private Long entries;
 
     @Option(
             names = "--keep-unread",
             description =
-                    "Remove nothing that a cursor has still to read, whatever the limits say."
-                            + " Without a limit, remove what all cursors have passed.")
+                    "Keep entries that a cursor has not read yet, regardless of the limits. If no"
+                            + " limit is set, remove the entries that all cursors have passed.")
     private boolean unread;
 
     @Option(
             names = "--no-keep-unread",
-            description = "Turn --keep-unread off. It stays on when you only change the limits.")
+            description =
+                    "Turn off --keep-unread, which otherwise stays on when you change the limits.")
     private boolean dropsUnread;
 
-    @Option(names = "--yes", description = "Do not ask on a terminal before entries are removed.")
+    @Option(names = "--yes", description = "Do not ask for confirmation before removing entries.")
     private boolean isConfirmed;
 
-    @Option(names = "--keep-everything", description = "Remove nothing.")
+    @Option(names = "--keep-everything", description = "Never remove entries.")
     private boolean everything;
 
     /** An age, and whether it was a number without a unit. */
@@ -105,11 +107,11 @@ final class KeepOptions {
     }
 
     private long millis(CommandLine command) {
-        return age == null ? 0 : atLeastOne(command, "--keep-age: a time", age.span().toMillis());
+        return age == null ? 0 : atLeastOne(command, "--keep-age", age.span().toMillis());
     }
 
     private long count(CommandLine command) {
-        return entries == null ? 0 : atLeastOne(command, "--keep-entries: a number", entries);
+        return entries == null ? 0 : atLeastOne(command, "--keep-entries", entries);
     }
 
     private long size(CommandLine command) {
@@ -122,15 +124,14 @@ final class KeepOptions {
                                 () ->
                                         new ParameterException(
                                                 command,
-                                                "--keep-bytes: a size such as 10GiB or 500MB is"
-                                                        + " wanted; came: "
+                                                "--keep-bytes must be a size such as 10GiB or 500MB, got "
                                                         + bytes));
-        return atLeastOne(command, "--keep-bytes: a size", size);
+        return atLeastOne(command, "--keep-bytes", size);
     }
 
     private static long atLeastOne(CommandLine command, String what, long value) {
         if (value < 1) {
-            throw new ParameterException(command, what + " above 0 is wanted; came: " + value);
+            throw new ParameterException(command, what + " must be greater than 0, got " + value);
         }
         return value;
     }

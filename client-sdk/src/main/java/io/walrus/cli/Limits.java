@@ -10,9 +10,10 @@ final class Limits {
     /** Throws the usage error that a number outside of its limits is. */
     static void check(CommandLine command, String name, long value, long min, long max) {
         if (value < min || max < value) {
-            String range = max == Long.MAX_VALUE ? "at least " + min : min + " to " + max;
+            String range =
+                    max == Long.MAX_VALUE ? "at least " + min : "between " + min + " and " + max;
             throw new CommandLine.ParameterException(
-                    command, name + ": " + range + " is wanted; came: " + value);
+                    command, name + " must be " + range + ", got " + value);
         }
     }
 }

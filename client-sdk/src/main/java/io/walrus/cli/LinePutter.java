@@ -83,7 +83,7 @@ final class LinePutter {
     /** How many lines became entries. */
     synchronized String account() {
         String text = acked + " of " + sent + " lines acknowledged";
-        return unknown == 0 ? text : text + ", " + unknown + " may or may not be written";
+        return unknown == 0 ? text : text + ", " + unknown + " may or may not have been stored";
     }
 
     private void put(LineBatch batch) {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus metrics}. */
 @CommandLine.Command(
         name = "metrics",
-        description = "Show the cluster as the asked node sees it, as JSON.",
+        description = "Print the cluster's state as JSON, as seen by the node at --addr.",
         mixinStandardHelpOptions = true)
 final class MetricsCommand implements Runnable {
 

@@ -11,8 +11,8 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "drain",
         description = {
-            "Have the node at --addr hand over all that it leads.",
-            "It leads nothing new until --undo or its next start."
+            "Move all leadership away from the node at --addr.",
+            "The node is assigned no new segments until you run this command with --undo or restart the node."
         },
         mixinStandardHelpOptions = true)
 final class NodeDrainCommand implements Runnable {
@@ -20,7 +20,7 @@ final class NodeDrainCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Option(names = "--undo", description = "The node may be given segments again.")
+    @Option(names = "--undo", description = "Allow the node to lead segments again.")
     private boolean undo;
 
     @Override
@@ -28,6 +28,9 @@ final class NodeDrainCommand implements Runnable {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         root.connect(spec.commandLine(), server)
                 .call(undo ? new Command.Undrain() : new Command.Drain());
-        root.note(undo ? "OK, it takes segments again" : "OK, it leads nothing");
+        root.note(
+                undo
+                        ? "The node can lead segments again."
+                        : "Drained the node. It no longer leads any segments.");
     }
 }

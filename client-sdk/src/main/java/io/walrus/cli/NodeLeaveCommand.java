@@ -14,8 +14,10 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "leave",
         description = {
-            "Have the node at --addr hand over, leave its cluster and stop.",
-            "Wait until it has copied the segments that too few other nodes have."
+            "Remove the running node at --addr from its cluster, and stop it.",
+            "The node first hands over its leadership and copies any"
+                    + " segments that would have too few replicas without it."
+                    + " The command waits until this is done."
         },
         mixinStandardHelpOptions = true)
 final class NodeLeaveCommand implements Runnable {
@@ -34,7 +36,7 @@ final class NodeLeaveCommand implements Runnable {
 
     @Option(
             names = "--force",
-            description = "Also if entries cannot be read any more when it has left.")
+            description = "Leave even if some entries become unreadable as a result.")
     private boolean force;
 
     @Override
@@ -58,6 +60,6 @@ final class NodeLeaveCommand implements Runnable {
             }
             connection.pause(PAUSE_MILLIS);
         }
-        root.note("OK, it has left and stops");
+        root.note("The node has left the cluster and is shutting down.");
     }
 }

@@ -12,8 +12,9 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "remove",
         description = {
-            "Have the cluster at --addr forget a node that is gone for good.",
-            "Refused while that node is alive, and while it holds entries that no other node has."
+            "Remove a dead node from the cluster at --addr.",
+            "The command fails if the node is still alive. Without --force, it also"
+                    + " fails if the node may hold the only copy of any entries."
         },
         mixinStandardHelpOptions = true)
 final class NodeRemoveCommand implements Runnable {
@@ -21,19 +22,24 @@ final class NodeRemoveCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "NODE", description = "The id of the node that is gone.")
+    @Parameters(paramLabel = "NODE", description = "The ID of the dead node.")
     private int node;
 
     @Option(
             names = "--force",
-            description = "Also if entries are given up that only that node held.")
+            description = "Remove the node even if this loses entries that no other node holds.")
     private boolean force;
 
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         root.connect(spec.commandLine(), server).call(new Command.Remove(node, force));
-        root.note("OK, node " + node + " is no member any more");
-        root.note("what only it held cannot be read: 'state' lists it as missing_segments");
+        root.note("Removed node " + node + " from the cluster.");
+        if (force) {
+            // Without --force, the cluster refuses a removal that could lose entries.
+            root.note(
+                    "Any entries that only this node held can no longer be read."
+                            + " Run 'walrus cluster health' to check for missing segments.");
+        }
     }
 }

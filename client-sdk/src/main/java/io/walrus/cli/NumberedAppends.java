@@ -70,7 +70,8 @@ final class NumberedAppends {
             findOpenSegment();
             if (topicId != topicBefore) {
                 throw new CliFailure(
-                        ExitCode.REFUSED, topic + " was deleted and created again meanwhile");
+                        ExitCode.REFUSED,
+                        topic + " was deleted and recreated while this command was running");
             }
         }
     }

@@ -10,7 +10,7 @@ final class OutputOptions {
             paramLabel = "SEP",
             converter = Separator.Converter.class,
             description =
-                    "Written behind each entry, such as '\\0'; '' for nothing. Default a newline.")
+                    "The separator to print after each entry, such as '\\0', or '' for none. Default: a newline.")
     private Separator separator = Separator.NEWLINE;
 
     Separator separator() {

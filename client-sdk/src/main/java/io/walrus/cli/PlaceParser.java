@@ -48,12 +48,14 @@ final class PlaceParser {
             throw new CommandLine.ParameterException(
                     command,
                     name
-                            + ": beginning, end, SEGMENT:OFFSET such as 1:0, or a time such as -10m,"
-                            + " '2026-03-01 12:30', 12:30:00 or 2026-03-01T12:30:00Z is wanted; came: '"
+                            + " must be beginning, end, SEGMENT:OFFSET such as 1:0, or a time such as -10m,"
+                            + " '2026-03-01 12:30', 12:30:00 or 2026-03-01T12:30:00Z, got '"
                             + text
                             + "'"
                             + (text.matches("-[0-9]+")
-                                    ? "; -n " + text.substring(1) + " shows so many of the last"
+                                    ? "; -n "
+                                            + text.substring(1)
+                                            + " shows that many entries from the end"
                                     : ""));
         }
         return new PlaceParser(

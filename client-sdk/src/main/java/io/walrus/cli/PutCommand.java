@@ -24,12 +24,12 @@ import picocli.CommandLine.Spec;
  */
 @CommandLine.Command(
         name = "put",
-        description = "Append DATA as one entry, or each line of standard input (-) or of a file.",
+        description = "Append one entry, or one entry per line of a file or standard input.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "A line ends with \\n or \\r\\n, which is not sent. An empty line is an empty entry. A byte-order",
-            "mark is no part of the first line; UTF-16 that begins with one becomes UTF-8.",
+            "A line ends with \\n or \\r\\n, which is not stored. An empty line becomes an empty entry.",
+            "A byte-order mark is dropped, and UTF-16 input that starts with one is converted to UTF-8.",
         })
 final class PutCommand implements Runnable {
 
@@ -42,40 +42,38 @@ final class PutCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private InputOptions input;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Parameters(
             index = "1",
             arity = "0..1",
             paramLabel = "DATA",
-            description = "The entry, in UTF-8; - for lines of standard input.")
+            description =
+                    "The entry, which is stored as UTF-8, or - to read lines from standard input.")
     private String data;
 
-    @Option(
-            names = "--file",
-            paramLabel = "F",
-            description = "Send the lines of this file, or with --whole all of it.")
+    @Option(names = "--file", paramLabel = "FILE", description = "Read the input from this file.")
     private Path file;
 
     @Option(
             names = "--batch",
             paramLabel = "N",
-            description =
-                    "Send up to N lines that are here already as one request, all or nothing. Default 1.")
+            description = "Send up to N available lines as one atomic request. Default: 1.")
     private Integer batch;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "Send at most N lines a second. Default no limit.")
+            description = "Send at most N lines per second. Default: unlimited.")
     private Integer rate;
 
     @Option(
             names = "--key",
             paramLabel = "KEY",
             description =
-                    "The key of one entry, such as the order that it is about, for groups in order by key.")
+                    "The key of a single entry, such as an order ID. Groups created"
+                            + " with --by-key deliver each key's entries in order.")
     private String key;
 
     @Override
@@ -83,7 +81,8 @@ final class PutCommand implements Runnable {
         String name = WalrusCommand.topic(spec.commandLine(), topic);
         if ((data == null) == (file == null)) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "put wants one of DATA, - (standard input) or --file F");
+                    spec.commandLine(),
+                    "put requires exactly one of DATA, - (standard input) or --file FILE");
         }
         checkLineOptions();
         if (file != null) {
@@ -99,17 +98,19 @@ final class PutCommand implements Runnable {
         boolean isArgument = data != null && !data.equals(STANDARD_INPUT);
         if ((batch != null || rate != null) && (isArgument || input.isWhole())) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--batch and --rate are for lines: put TOPIC - or --file");
+                    spec.commandLine(),
+                    "--batch and --rate apply only to lines read from standard input (-) or --file");
         }
         if (isArgument && input.isGiven()) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
-                    "--whole, --separator, --encoding and --raw are for put TOPIC - and --file;"
-                            + " DATA is one entry as it is");
+                    "--whole, --separator, --encoding and --raw apply only to standard input"
+                            + " (-) and --file; DATA is always stored unchanged as one entry");
         }
         if (key != null && !isArgument && !input.isWhole()) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--key is for one entry: put TOPIC DATA or --whole");
+                    spec.commandLine(),
+                    "--key applies only to a single entry; pass DATA or use --whole");
         }
         input.check(spec.commandLine());
         Limits.check(spec.commandLine(), "--batch", batch == null ? 1 : batch, 1, BATCH_MAX);
@@ -134,9 +135,10 @@ final class PutCommand implements Runnable {
         if (isDamaged) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
-                    "the locale ("
+                    "the locale's encoding ("
                             + root.streams().argumentCharset()
-                            + ") cannot carry these bytes as an argument; set LC_ALL=C.UTF-8 or use: put TOPIC -");
+                            + ") cannot represent this argument; set LC_ALL=C.UTF-8, or read the"
+                            + " entry from standard input with 'walrus put TOPIC -'");
         }
         return data.getBytes(StandardCharsets.UTF_8);
     }
@@ -180,7 +182,7 @@ final class PutCommand implements Runnable {
         if (bytes.length() > limit.bytesMax()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
-                    "%s has more than the %d bytes that one entry may have; nothing was sent"
+                    "%s exceeds the limit of %d bytes per entry; nothing was sent"
                             .formatted(source, limit.bytesMax()));
         }
         try (ServerConnection wider = connection.withLimit(limit)) {

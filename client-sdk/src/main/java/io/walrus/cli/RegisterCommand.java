@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus register TOPIC}. */
 @CommandLine.Command(
         name = "register",
-        description = "Create a topic; fine if it exists.",
+        description = "Create a topic unless it already exists.",
         mixinStandardHelpOptions = true)
 final class RegisterCommand implements Runnable {
 
@@ -19,7 +19,10 @@ final class RegisterCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "1-128 of A-Z a-z 0-9 . _ -")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description =
+                    "The name of the topic: 1 to 128 characters from A-Z, a-z, 0-9, '.', '_' and '-'.")
     private String topic;
 
     @Override

@@ -22,22 +22,22 @@ final class Repl {
 
     private static final String HELP =
             """
-            register TOPIC              create a topic
-            put TOPIC [--key K] DATA    append the rest of the line, without the quotes around it
-            get TOPIC [-n N] [--follow] take the next entries
-            tail TOPIC [-n N] [--follow] show the last entries, and take none
-            fetch TOPIC SEGMENT OFFSET  read one entry by its place
-            topic list                  all topics
-            topic create TOPIC          create one; also: topic delete TOPIC --yes
-            cursor list TOPIC           its named cursors; also: cursor commit TOPIC CURSOR PLACE
-            group list TOPIC            workers that share it; also: group create, take, redrive
-            topic describe TOPIC        segments and leaders of one, as a table
-            state TOPIC                 segments and leaders, as JSON
-            cluster nodes               the nodes; also: info, health, leases
-            stat [TOPIC...]             appends a second, a line a second
-            metrics                     the cluster, as JSON
-            help [COMMAND]              show this list, or the options of a command
-            exit                        leave (or end of input)""";
+            register TOPIC              Create a topic.
+            put TOPIC [--key KEY] DATA  Append the rest of the line, without enclosing quotes.
+            get TOPIC [-n N] [-f]       Consume the next entries.
+            tail TOPIC [-n N] [-f]      Show the last entries without consuming them.
+            fetch TOPIC SEGMENT OFFSET  Show the entry at a segment and offset.
+            topic list                  List the topics.
+            topic create TOPIC          Create a topic. See also: topic delete.
+            topic describe TOPIC        Show a topic's segments and leaders as a table.
+            state TOPIC                 Show a topic's segments and leaders as JSON.
+            cursor list TOPIC           List the named cursors. See also: cursor commit.
+            group list TOPIC            List the groups. See also: group create, take, redrive.
+            cluster nodes               List the nodes. See also: cluster info, health, leases.
+            stat [TOPIC...]             Show the append rate once per second.
+            metrics                     Show the cluster's state as JSON.
+            help [COMMAND]              Show this list, or the options of a command.
+            exit                        Quit. Ctrl-D also quits.""";
 
     private final WalrusCommand root;
     private final CliStreams streams;
@@ -65,7 +65,7 @@ final class Repl {
             // Or the first Tab would find nothing: the connection is not made yet.
             topics.ask();
             terminal.onInterrupt(Thread.currentThread()::interrupt);
-            root.note("Type help for the commands, exit to leave.");
+            root.note("Type 'help' to list the commands, or 'exit' to quit.");
             for (String line = terminal.readLine(); line != null; line = terminal.readLine()) {
                 if (ReplLine.parse(line).isExit()) {
                     break;

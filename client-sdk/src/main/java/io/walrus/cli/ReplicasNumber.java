@@ -27,7 +27,8 @@ final class ReplicasNumber {
         try {
             return Integer.parseInt(typed);
         } catch (NumberFormatException word) {
-            throw new IllegalArgumentException("replicas is a number; came: " + typed);
+            throw new IllegalArgumentException(
+                    "the number of replicas must be an integer, got " + typed);
         }
     }
 
@@ -41,24 +42,26 @@ final class ReplicasNumber {
 
     /** What comes of it, for a person. */
     static String next(Command.Replicas set) {
-        return "OK: new segments of %s have %s; older ones with fewer are copied in the background, 'walrus topic describe %s' shows how far"
+        return ("OK: new segments of %s will have %s. Existing segments with"
+                        + " fewer replicas are copied in the background; check the"
+                        + " progress with 'walrus topic describe %s'.")
                 .formatted(
                         set.topic(),
                         set.replicas() == 0
-                                ? "as many replicas as the cluster says"
+                                ? "the cluster's default number of replicas"
                                 : counted(set.replicas()),
                         set.topic());
     }
 
     /** Likewise. */
     static String next(Command.Factor set) {
-        return "OK: new segments have %s; older ones with fewer are copied in the background, 'walrus cluster health' shows how far"
+        return ("OK: new segments will have %s. Existing segments with"
+                        + " fewer replicas are copied in the background; check the"
+                        + " progress with 'walrus cluster health'.")
                 .formatted(counted(set.replicas()));
     }
 
     private static String counted(int replicas) {
-        return replicas == 1
-                ? "1 replica"
-                : replicas + " replicas, as far as there are so many nodes";
+        return replicas == 1 ? "1 replica" : replicas + " replicas if there are enough nodes";
     }
 }

@@ -83,8 +83,7 @@ final class Separator {
             }
             if (at < text.length()) {
                 throw new CommandLine.TypeConversionException(
-                        "behind a backslash n, r, t, 0, x and two hexadecimal digits, or another"
-                                + " backslash is wanted; came: '"
+                        "a backslash must be followed by n, r, t, 0, xHH or another backslash, got '"
                                 + text.substring(at)
                                 + "'");
             }

@@ -30,43 +30,45 @@ final class ServerOptions {
             names = "--addr",
             paramLabel = "HOST[:PORT]",
             description =
-                    "Server, or several split by commas: the first reachable one. Default 127.0.0.1:8080.")
+                    "The server's address, or a comma-separated list from which the"
+                            + " first reachable server is used. Default: 127.0.0.1:8080.")
     private String addresses;
 
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "How long a request may take, such as 500ms or 10s (the default).")
+            description = "Timeout for each request, such as 500ms. Default: 10s.")
     private Duration timeout;
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "Holds the token to show to servers that want one.")
+            description = "Authenticate with the token in this file.")
     private Path tokenFile;
 
     @Option(
             names = "--tls",
-            description = "Speak TLS, and trust whom the Java installation trusts.")
+            description =
+                    "Use TLS, and trust the certificate authorities of the Java installation.")
     private boolean tls;
 
     @Option(
             names = "--tls-ca",
             paramLabel = "FILE",
-            description = "Speak TLS, and trust the servers with a certificate of this file (PEM).")
+            description = "Use TLS, and trust the certificates in this PEM file.")
     private Path tlsCa;
 
     @Option(
             names = "--tls-cert",
             paramLabel = "FILE",
-            description = "Certificate (PEM) to show to servers that want one.")
+            description = "The client certificate (PEM), for servers that require one.")
     private Path tlsCert;
 
     @Option(
             names = "--tls-key",
             paramLabel = "FILE",
-            description = "Key (PEM) of that certificate.")
+            description = "The private key (PEM) for --tls-cert.")
     private Path tlsKey;
 
     /** These, and where they are silent, the others. */
@@ -119,8 +121,7 @@ final class ServerOptions {
             net.setTrustOptions(new PemTrustOptions().addCertValue(pem("--tls-ca", authority)));
         }
         if ((certificate == null) != (key == null)) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "--tls-cert and --tls-key: expected both or neither, got one");
+            throw new CliFailure(ExitCode.USAGE, "--tls-cert and --tls-key must be used together");
         }
         if (certificate != null) {
             net.setKeyCertOptions(
@@ -145,8 +146,7 @@ final class ServerOptions {
         try {
             token = TextFile.read(file).strip();
         } catch (NoSuchFileException missing) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "--token-file " + file + ": there is no such file");
+            throw new CliFailure(ExitCode.USAGE, "--token-file " + file + ": no such file");
         } catch (IOException unreadable) {
             throw new CliFailure(
                     ExitCode.USAGE,
@@ -154,7 +154,7 @@ final class ServerOptions {
         }
         if (token.isEmpty()) {
             throw new CliFailure(
-                    ExitCode.USAGE, "--token-file " + file + " is empty; a token is wanted");
+                    ExitCode.USAGE, "--token-file " + file + " is empty; it must contain a token");
         }
         return token;
     }

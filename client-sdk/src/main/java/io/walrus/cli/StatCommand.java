@@ -15,9 +15,13 @@ import picocli.CommandLine.Spec;
 /** {@code walrus stat}: a line a second, counted from what readers would find. */
 @CommandLine.Command(
         name = "stat",
-        description = "Show how many entries come in, a line a second, until Ctrl-C.",
+        description = "Show the append rate once per second, until you press Ctrl-C.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Counts what readers can see, so a topic costs two small requests a second."})
+        footer = {
+            "",
+            "Only entries that are visible to readers are counted. Each"
+                    + " sample sends two small requests per topic."
+        })
 final class StatCommand implements Runnable {
 
     private final LongSupplier nanoClock;
@@ -26,10 +30,13 @@ final class StatCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "Which topics. Default all.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            arity = "0..*",
+            description = "The topics to watch. Default: all topics.")
     private List<String> topics;
 
-    @Option(names = "-n", paramLabel = "N", description = "End after N lines.")
+    @Option(names = "-n", paramLabel = "N", description = "Stop after N lines.")
     private Long count;
 
     @Option(
@@ -37,7 +44,7 @@ final class StatCommand implements Runnable {
             paramLabel = "TIME",
             defaultValue = "1s",
             converter = DurationConverter.class,
-            description = "A line how often. Default 1s.")
+            description = "The interval between lines. Default: 1s.")
     private Duration every;
 
     StatCommand(LongSupplier nanoClock) {
@@ -61,11 +68,11 @@ final class StatCommand implements Runnable {
     private void check() {
         if (count != null && count < 1) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "-n: at least 1 is wanted; came: " + count);
+                    spec.commandLine(), "-n must be at least 1, got " + count);
         }
         if (every.isZero()) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--every: more than 0 is wanted");
+                    spec.commandLine(), "--every must be greater than 0");
         }
         for (String topic : topics == null ? List.<String>of() : topics) {
             WalrusCommand.topic(spec.commandLine(), topic);

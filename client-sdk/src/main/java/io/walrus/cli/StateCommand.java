@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus state TOPIC}. */
 @CommandLine.Command(
         name = "state",
-        description = "Show the segments of a topic and who leads them.",
+        description = "Print a topic's segments and their leaders, as JSON by default.",
         mixinStandardHelpOptions = true)
 final class StateCommand implements Runnable {
 
@@ -19,14 +19,14 @@ final class StateCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Option(
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "json",
-            description = "json (the default) or table.")
+            description = "Output format: json (default) or table.")
     private OutputFormat format;
 
     @Override

@@ -48,7 +48,8 @@ final class StateTable {
             return new JsonObject(reply.text());
         } catch (DecodeException noObject) {
             throw new CliFailure(
-                    ExitCode.REFUSED, "the server's answer is no JSON object; -o json shows it");
+                    ExitCode.REFUSED,
+                    "the server's reply is not a JSON object; use -o json to see it");
         }
     }
 

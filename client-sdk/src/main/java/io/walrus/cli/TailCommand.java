@@ -17,7 +17,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus tail TOPIC}: shows entries and takes none. */
 @CommandLine.Command(
         name = "tail",
-        description = "Show entries by place; no cursor moves, others still get them.",
+        description =
+                "Show a topic's last entries, or read from a given place, without moving a cursor.",
         mixinStandardHelpOptions = true)
 final class TailCommand implements Runnable {
 
@@ -34,42 +35,43 @@ final class TailCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Option(
             names = "-n",
             paramLabel = "N",
             description =
-                    "Without --from: start N entries before the end (default 10). With --from: end after N.")
+                    "Show the last N entries (default: 10). With --from, stop after N entries instead.")
     private Long count;
 
     @Option(
             names = "--from",
             paramLabel = "PLACE",
             description =
-                    "beginning, end (with --follow: only what is new), SEGMENT:OFFSET, or a time: so long ago"
-                            + " (-90s, -1h30m), a date and time ('2026-03-01 12:30', 2026-03-01T12:30:00Z,"
-                            + " without a zone local), today, or seconds since 1970.")
+                    "Where to start: beginning, end (requires --follow), SEGMENT:OFFSET, or a time."
+                            + " A time can be relative (-90s, -1h30m), today, Unix time in seconds, or a date"
+                            + " such as '2026-03-01 12:30' or 2026-03-01T12:30:00Z. Times without a zone are local.")
     private String from;
 
     @Option(
             names = {"-f", "--follow"},
-            description = "Go on at the end, and wait for more.")
+            description = "Keep waiting for new entries at the end of the topic.")
     private boolean isFollowing;
 
     @Option(
             names = "--until-idle",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "With --follow: end when nothing came for so long.")
+            description = "With --follow, stop when no entry has arrived for this long.")
     private Duration untilIdle;
 
     @Option(
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "text",
-            description = "text (the bytes, the default), json (with the place) or hex.")
+            description =
+                    "Output format: text (the entry's bytes, default), json (includes the segment and offset) or hex.")
     private EntryFormat format;
 
     @Override
@@ -80,9 +82,7 @@ final class TailCommand implements Runnable {
                 from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
         if (word != null && word.isEnd() && !isFollowing) {
             throw usage(
-                    "--from "
-                            + from
-                            + " goes with --follow; for the last entries leave --from out");
+                    "--from " + from + " requires --follow; omit --from to show the last entries");
         }
         ServerConnection connection = root.connect(spec.commandLine(), server);
         // Asked first, so that a missing topic or server is reported at once and not retried.
@@ -98,7 +98,7 @@ final class TailCommand implements Runnable {
         reader.missedHandler(
                 missed ->
                         root.note(
-                                "%,d entries were removed by the topic's retention; going on behind them"
+                                "%,d entries were removed by the topic's retention rule; resuming after them"
                                         .formatted(missed)));
         try (EntryQueue entries = new EntryQueue(reader)) {
             print(entries, wanted);
@@ -109,10 +109,10 @@ final class TailCommand implements Runnable {
 
     private void check() {
         if (count != null && count < 1) {
-            throw usage("-n: at least 1 is wanted; came: " + count);
+            throw usage("-n must be at least 1, got " + count);
         }
         if (untilIdle != null && !isFollowing) {
-            throw usage("--until-idle goes with --follow");
+            throw usage("--until-idle requires --follow");
         }
     }
 

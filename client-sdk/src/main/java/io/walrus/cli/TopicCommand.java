@@ -8,8 +8,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic …}: what can be done with topics as a whole. */
 @CommandLine.Command(
         name = "topic",
-        description =
-                "List, create, describe, delete, export and import topics, and roll them over.",
+        description = "Create, inspect, configure, export, import and delete topics.",
         mixinStandardHelpOptions = true,
         subcommands = {
             TopicListCommand.class,

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic create TOPIC…}. */
 @CommandLine.Command(
         name = "create",
-        description = "Create topics; fine if they exist.",
+        description = "Create topics unless they already exist.",
         mixinStandardHelpOptions = true)
 final class TopicCreateCommand implements Runnable {
 
@@ -27,13 +27,16 @@ final class TopicCreateCommand implements Runnable {
     @Parameters(
             arity = "1..*",
             paramLabel = "TOPIC",
-            description = "1-128 of A-Z a-z 0-9 . _ -; several are created one after the other.")
+            description =
+                    "The names of the topics: 1 to 128 characters from A-Z, a-z, 0-9,"
+                            + " '.', '_' and '-'. The topics are created one at a time.")
     private List<String> topics;
 
     @Option(
             names = "--replicas",
             paramLabel = "N",
-            description = "Nodes that have each segment: 1 to 7; else as many as the cluster says.")
+            description =
+                    "Number of replicas per segment, from 1 to 7. Default: the cluster's setting.")
     private String replicas;
 
     @Mixin private KeepOptions keep;

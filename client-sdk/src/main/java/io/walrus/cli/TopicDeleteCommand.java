@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic delete TOPIC…}. */
 @CommandLine.Command(
         name = "delete",
-        description = "Remove topics and everything in them, for good.",
+        description = "Permanently delete topics and all their entries.",
         mixinStandardHelpOptions = true)
 final class TopicDeleteCommand implements Runnable {
 
@@ -24,10 +24,12 @@ final class TopicDeleteCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The topics.")
+    @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The names of the topics.")
     private List<String> topics;
 
-    @Option(names = "--yes", description = "Yes, for good. Without it nothing is done.")
+    @Option(
+            names = "--yes",
+            description = "Confirm the deletion, which cannot be undone. This option is required.")
     private boolean isMeant;
 
     @Override
@@ -39,9 +41,9 @@ final class TopicDeleteCommand implements Runnable {
         if (!isMeant) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
-                    "topic delete removes every entry of "
+                    "this permanently deletes every entry of "
                             + String.join(", ", topics)
-                            + " for good; if that is meant, say --yes");
+                            + "; add --yes to confirm");
         }
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
         for (int i = 0; i < commands.size(); i++) {
@@ -53,11 +55,13 @@ final class TopicDeleteCommand implements Runnable {
     }
 
     private static CliFailure refused(String topic, List<String> deleted, Reply.Err err) {
-        String before = deleted.isEmpty() ? "" : "; deleted: " + String.join(", ", deleted);
+        String before = deleted.isEmpty() ? "" : "; already deleted: " + String.join(", ", deleted);
         // The server's words advise to create it.
         String why =
                 err.code() == ErrorCode.NO_TOPIC
-                        ? "unknown topic " + topic + "; 'walrus topic list' shows those there are"
+                        ? "unknown topic "
+                                + topic
+                                + "; list the existing topics with 'walrus topic list'"
                         : err.message();
         return new CliFailure(ExitCode.REFUSED, "ERR " + err.code() + " " + why + before);
     }

@@ -10,8 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic describe TOPIC}. */
 @CommandLine.Command(
         name = "describe",
-        description =
-                "Show the segments of a topic, who leads them and how many entries they have.",
+        description = "Show a topic's segments with their leaders and entry counts.",
         mixinStandardHelpOptions = true)
 final class TopicDescribeCommand implements Runnable {
 
@@ -19,7 +18,7 @@ final class TopicDescribeCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Mixin private FormatOption output;

@@ -20,16 +20,18 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
 @CommandLine.Command(
         name = "export",
-        description = "Write a topic's entries to a file, with their places and times.",
+        description = "Export a topic's entries to a file, with their places and times.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "A line is an entry:",
+            "Each entry is written as one line of JSON:",
             "  {\"segment\":1,\"offset\":0,\"time\":\"2026-03-01T12:30:00.123Z\",\"text\":\"two eggs\"}",
-            "with \"base64\" in the place of \"text\" where its bytes are no UTF-8.",
+            "An entry that is not valid UTF-8 has \"base64\" instead of \"text\".",
             "",
-            "No cursor moves. What is appended meanwhile is left out. If FILE has entries of the topic, the"
-                    + " export goes on behind the last one: so it can be interrupted, and later add what is new."
+            "The export moves no cursor, and omits entries that are appended"
+                    + " while it runs. If FILE already holds entries of the topic, the"
+                    + " export resumes after the last one. Run the same command again to"
+                    + " finish an interrupted export or to add new entries."
         })
 final class TopicExportCommand implements Runnable {
 
@@ -39,22 +41,24 @@ final class TopicExportCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Parameters(
             index = "1",
             paramLabel = "FILE",
-            description = "The file, compressed if its name ends in .gz; - for standard output.")
+            description =
+                    "The file to write, or - for standard output. It is compressed if its name ends in .gz.")
     private String file;
 
     @Option(
             names = "--from",
             paramLabel = "PLACE",
-            description = "Begin there: SEGMENT:OFFSET, or a time as for tail. Default: beginning.")
+            description =
+                    "Where to start: SEGMENT:OFFSET, or a time such as -1h. Default: beginning.")
     private String from;
 
-    @Option(names = "--gzip", description = "Compress, whatever the file's name.")
+    @Option(names = "--gzip", description = "Compress with gzip, regardless of the file name.")
     private boolean isGzip;
 
     /** Bound to the topic that had the name when the export began. */
@@ -109,7 +113,7 @@ final class TopicExportCommand implements Runnable {
                 throw new CliFailure(
                         ExitCode.USAGE,
                         file
-                                + " has entries already, and the export resumes after them; omit --from, or name another file");
+                                + " already holds entries, and the export would resume after them; omit --from, or choose another file");
             }
             checkIsOf(name, last);
             start = new Place(last.place().segment(), last.place().offset() + 1);
@@ -141,7 +145,8 @@ final class TopicExportCommand implements Runnable {
         if (!isSame) {
             throw new CliFailure(
                     ExitCode.USAGE,
-                    "%s ends with entry %s, and %s has another one there, or none; nothing was written. Name another file"
+                    ("%s ends with entry %s, but topic %s has a different entry or no entry"
+                                    + " at that place; nothing was written. Choose another file")
                             .formatted(file, last.place(), name));
         }
     }
@@ -166,15 +171,18 @@ final class TopicExportCommand implements Runnable {
         }
         if (entries.hasMissed()) {
             group.root()
-                    .note("entries behind " + start + " are missing: the topic keeps them no more");
+                    .note(
+                            "some entries after "
+                                    + start
+                                    + " are missing because the topic no longer retains them");
         }
         group.root()
                 .note(
-                        "entries exported: %,d%s"
+                        "Exported %s%s."
                                 .formatted(
-                                        count,
+                                        EntryWriter.counted(count),
                                         entries.hasTimes()
                                                 ? ""
-                                                : ", without their times, which this server does not tell"));
+                                                : " without their times, which this server does not report"));
     }
 }

@@ -50,7 +50,8 @@ final class TopicImport {
             if (!progress.topic().equals(topic) || progress.topicId() != appends.topicId()) {
                 throw new CliFailure(
                         ExitCode.USAGE,
-                        "%s is about a topic %s of an earlier time or another name; remove it to import from the first line"
+                        ("%s records an import into topic %s, which is a different topic or has"
+                                        + " been recreated; remove the file to import from the first line")
                                 .formatted(file, progress.topic()));
             }
             sentBefore = progress.sent();
@@ -95,7 +96,7 @@ final class TopicImport {
     private CliFailure changed(long lines) {
         return new CliFailure(
                 ExitCode.USAGE,
-                "the first %,d lines of %s were sent already, and have changed since; remove %s to import all"
+                "the first %,d lines of %s have changed since they were sent; remove %s to import from the first line"
                         .formatted(lines, source, file));
     }
 
@@ -116,7 +117,7 @@ final class TopicImport {
                 String cut =
                         lines.isEnded()
                                 ? ""
-                                : " (the input ends in this line, and may be truncated)";
+                                : " (this line has no line ending, so the input may be truncated)";
                 throw failed(before + 1, wrong.getMessage() + cut);
             }
             if (isFullBefore(payload)) {
@@ -151,7 +152,7 @@ final class TopicImport {
                     appends.append(
                             progress.producer(), progress.entries(), batch, progress.segment());
         } catch (CliFailure failure) {
-            throw new CliFailure(failure.exitCode(), failure.getMessage() + "; " + account());
+            throw new CliFailure(failure.exitCode(), failure.getMessage() + ". " + account());
         }
         progress = progress.stored(lines, checksum.getValue(), segment);
         batch.clear();
@@ -167,24 +168,24 @@ final class TopicImport {
         } catch (IOException failure) {
             throw new CliFailure(
                     ExitCode.REFUSED,
-                    "cannot write how far the import has come to %s (%s); name another file with --progress; %s"
+                    "cannot save the progress to %s (%s); choose another file with --progress. %s"
                             .formatted(file, failure, account()));
         }
     }
 
     private CliFailure failed(long line, String what) {
         return new CliFailure(
-                ExitCode.REFUSED, "%s, line %d: %s; %s".formatted(source, line, what, account()));
+                ExitCode.REFUSED, "%s, line %d: %s. %s".formatted(source, line, what, account()));
     }
 
     /** How many entries are stored, and how to go on. */
     String account() {
-        String stored = "entries imported: %,d".formatted(progress.entries());
+        String stored = "Imported " + EntryWriter.counted(progress.entries());
         if (isComplete) {
-            return stored;
+            return stored + ".";
         }
         return file == null
-                ? stored + ", those of the first %,d lines".formatted(progress.lines())
-                : stored + "; the same command resumes after them";
+                ? stored + " from the first %,d lines.".formatted(progress.lines())
+                : stored + ". Run the same command again to resume.";
     }
 }

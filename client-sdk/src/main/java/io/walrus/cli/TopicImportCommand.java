@@ -18,13 +18,13 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic import TOPIC FILE}: appends what {@code topic export} has written. */
 @CommandLine.Command(
         name = "import",
-        description = "Append the entries of a file that 'topic export' has written.",
+        description = "Append the entries from a file written by 'walrus topic export'.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Each line is an object with \"text\" or \"base64\". The entries get new places, and the time of"
-                    + " the import: their old ones stay in the file. An import that was interrupted goes on when"
-                    + " the same command is given again, and stores nothing twice."
+            "Each line must be a JSON object with a \"text\" or \"base64\" field. Imported"
+                    + " entries get new places and the current time. If an import is interrupted, run"
+                    + " the same command again to resume; no entry is stored twice."
         })
 final class TopicImportCommand implements Runnable {
 
@@ -34,21 +34,25 @@ final class TopicImportCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic, which exists.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, which must exist.")
     private String topic;
 
     @Parameters(
             index = "1",
             paramLabel = "FILE",
-            description = "The file, compressed by gzip or not; - for standard input.")
+            description =
+                    "The file to read, or - for standard input. It may be compressed with gzip.")
     private String file;
 
     @Option(
             names = "--progress",
-            paramLabel = "F",
+            paramLabel = "PATH",
             description =
-                    "Keep in this file how far the import has come. Default: FILE.TOPIC.progress; none for"
-                            + " standard input and pipes.")
+                    "The file in which to record the progress. Default:"
+                            + " FILE.TOPIC.progress, or none for standard input and pipes.")
     private Path progress;
 
     @Option(
@@ -56,7 +60,7 @@ final class TopicImportCommand implements Runnable {
             paramLabel = "NAME",
             converter = InputOptions.CharsetConverter.class,
             description =
-                    "The file's encoding, such as windows-1252. UTF-8, UTF-16 and UTF-32 are detected.")
+                    "The file's encoding, such as windows-1252. UTF-8, UTF-16 and UTF-32 are detected automatically.")
     private Charset encoding;
 
     @Override

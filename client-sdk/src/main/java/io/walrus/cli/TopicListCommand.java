@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic list}. */
 @CommandLine.Command(
         name = "list",
-        description = "Show all topics, where each is written, and how many entries it has.",
+        description = "List all topics with their leaders and entry counts.",
         mixinStandardHelpOptions = true)
 final class TopicListCommand implements Runnable {
 
@@ -28,10 +28,10 @@ final class TopicListCommand implements Runnable {
             names = {"-o", "--output", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "table (the default) or json: an array of names.")
+            description = "Output format: table (default), or json for an array of names.")
     private OutputFormat format;
 
-    @Option(names = "--names", description = "Only the names, one a line; asks for nothing else.")
+    @Option(names = "--names", description = "Print only the names, one per line. This is faster.")
     private boolean isNamesOnly;
 
     @Override
@@ -44,7 +44,7 @@ final class TopicListCommand implements Runnable {
         }
         List<String> names = TopicStates.names(reply);
         if (names.isEmpty()) {
-            group.root().note("EMPTY: no topics; create one with: topic create TOPIC");
+            group.root().note("EMPTY: no topics; create one with 'walrus topic create TOPIC'");
         } else {
             group.root()
                     .writeLine(isNamesOnly ? String.join("\n", names) : table(connection, names));

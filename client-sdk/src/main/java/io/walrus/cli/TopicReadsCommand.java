@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "reads",
         description = {
-            "Set how GET behaves when a node dies.",
+            "Set how 'walrus get' behaves when a node dies.",
             "at-most-once never repeats an entry. at-least-once is faster, but may repeat"
                     + " entries. as-node uses each node's --reads option.",
             "Every rule can skip an entry whose reply is lost. For at-least-once processing,"
@@ -24,10 +24,12 @@ final class TopicReadsCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
-    @Parameters(paramLabel = "RULE", description = "at-most-once, at-least-once or as-node.")
+    @Parameters(
+            paramLabel = "RULE",
+            description = "The rule: at-most-once, at-least-once or as-node.")
     private String rule;
 
     @Override

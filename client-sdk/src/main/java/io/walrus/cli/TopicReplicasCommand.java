@@ -10,19 +10,20 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic replicas TOPIC N}. */
 @CommandLine.Command(
         name = "replicas",
-        description = "Set how many nodes have each segment of a topic.",
+        description = "Set a topic's number of replicas per segment.",
         mixinStandardHelpOptions = true)
 final class TopicReplicasCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Parameters(
             paramLabel = "N",
-            description = "1 to 7; 0 or as-cluster: as many as 'walrus cluster replicas' says.")
+            description =
+                    "The number of replicas, from 1 to 7. Use 0 or as-cluster to follow 'walrus cluster replicas'.")
     private String replicas;
 
     @Override

@@ -16,8 +16,8 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "retention",
         description = {
-            "Set how much of a topic is kept, or show it.",
-            "What is beyond that is removed for good, by whole segments."
+            "Show or set a topic's retention rule.",
+            "Entries beyond the limits are permanently removed, one whole segment at a time."
         },
         mixinStandardHelpOptions = true)
 final class TopicRetentionCommand implements Runnable {
@@ -26,15 +26,17 @@ final class TopicRetentionCommand implements Runnable {
     @Mixin private ServerOptions server;
     @Mixin private KeepOptions keep;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Option(
             names = "--as-cluster",
-            description = "Keep as much as 'walrus cluster retention' says.")
+            description = "Use the cluster's rule, as set by 'walrus cluster retention'.")
     private boolean asCluster;
 
-    @Option(names = "--dry-run", description = "Only say what would be removed now.")
+    @Option(
+            names = "--dry-run",
+            description = "Show what would be removed now, without changing anything.")
     private boolean isTrial;
 
     @Override
@@ -44,7 +46,7 @@ final class TopicRetentionCommand implements Runnable {
         boolean isGiven = keep.check(spec);
         if (asCluster && isGiven) {
             throw new ParameterException(
-                    spec.commandLine(), "--as-cluster goes without the --keep options");
+                    spec.commandLine(), "--as-cluster cannot be combined with the --keep options");
         }
         var change = new RetentionChange(root, root.connect(spec.commandLine(), server), keep);
         JsonObject state = change.ask(new Command.State(name));

@@ -10,14 +10,14 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic roll TOPIC}. */
 @CommandLine.Command(
         name = "roll",
-        description = "Seal the open segment and open the next one at the next leader.",
+        description = "Seal a topic's open segment, and open a new one on the next leader.",
         mixinStandardHelpOptions = true)
 final class TopicRollCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The topic.")
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
 
     @Override

@@ -37,7 +37,8 @@ final class TopicStates {
             }
         } catch (DecodeException noArray) {
             throw new CliFailure(
-                    ExitCode.REFUSED, "the server's answer is no JSON array; -o json shows it");
+                    ExitCode.REFUSED,
+                    "the server's reply is not a JSON array; use -o json to see it");
         }
         return names;
     }

@@ -13,16 +13,16 @@ import picocli.CommandLine.Spec;
 /** The root: what all commands share, and the prompt when no command is named. */
 @Command(
         name = "walrus",
-        description = "A distributed log. Without a command: a prompt.",
+        description = "Work with Walrus, a distributed log. Omit the command to open a prompt.",
         mixinStandardHelpOptions = true,
         versionProvider = CliVersion.class,
         commandListHeading = "%nCommands:%n",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:done (an empty topic included)",
-            "1:the server answered ERR",
-            "2:the command is written wrongly",
-            "3:cannot connect, or no answer in time"
+            "0:Success, which includes reading an empty topic.",
+            "1:The server answered ERR, or the command failed.",
+            "2:The command line is invalid.",
+            "3:The connection failed or the request timed out."
         })
 final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
@@ -92,7 +92,9 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     static CommandLine.ParameterException subcommandMissing(CommandSpec group) {
         return new CommandLine.ParameterException(
                 group.commandLine(),
-                group.name() + " wants one of: " + String.join(", ", group.subcommands().keySet()));
+                group.name()
+                        + " requires a subcommand: "
+                        + String.join(", ", group.subcommands().keySet()));
     }
 
     /** Writes an entry, byte for byte and a newline; the caller flushes. */

@@ -9,18 +9,20 @@ import java.util.function.Supplier;
 import picocli.CommandLine;
 
 /**
- * Builds and runs the command {@code walrus}.
+ * Builds and runs the {@code walrus} command.
  *
- * <p>Exit codes: 0 done, 1 the server said ERR, 2 written wrongly, 3 cannot connect or no answer in
- * time. Blocks the calling thread, never ends the process.
+ * <p>The exit code is 0 on success, 1 if the server answered ERR, 2 if the command line is invalid,
+ * and 3 if the connection failed or timed out. Commands block the calling thread, and never exit
+ * the process.
  */
 public final class WalrusCommandLine {
 
     private WalrusCommandLine() {}
 
     /**
-     * The command line with the client's commands and, after them, others: objects of classes
-     * annotated with picocli's {@code Command}, which also tells their names.
+     * Creates a command line with the client commands, followed by {@code moreSubcommands}. Each of
+     * those must be an instance of a class annotated with picocli's {@code Command}, which supplies
+     * its name.
      */
     public static CommandLine create(CliStreams streams, Object... moreSubcommands) {
         WalrusCommand root = new WalrusCommand(streams);
@@ -48,9 +50,10 @@ public final class WalrusCommandLine {
     }
 
     /**
-     * Does what the arguments ask for if that is one plain request, such as {@code put TOPIC DATA},
-     * in a fraction of the time that {@link #run} takes; returns the exit code. Empty: nothing was
-     * done, and {@link #run} is to be called.
+     * Runs a simple request, such as {@code put TOPIC DATA}, in a fraction of the time that {@link
+     * #run} takes.
+     *
+     * @return the exit code, or empty if nothing was done and the caller must use {@link #run}
      */
     public static OptionalInt runPlain(CliStreams streams, String[] arguments) {
         FastPathRequest request = FastPathRequest.of(arguments, streams.argumentCharset());
@@ -60,11 +63,11 @@ public final class WalrusCommandLine {
     }
 
     /**
-     * Runs the command that the arguments name, or the prompt if they name none; returns the exit
+     * Runs the command named in the arguments, or the prompt if there is none, and returns the exit
      * code.
      *
-     * @param moreSubcommands asked for only if a command of the client is not named first: building
-     *     all commands takes longer than a PUT
+     * @param moreSubcommands supplies additional commands; it is called only if the first argument
+     *     is not a client command, because building every command takes longer than a PUT
      */
     public static int run(
             CliStreams streams, String[] arguments, Supplier<Object[]> moreSubcommands) {
@@ -94,7 +97,7 @@ public final class WalrusCommandLine {
         };
     }
 
-    /** What a client may ask of one node as a member, as subcommands of the command for nodes. */
+    /** Adds the {@code drain}, {@code leave} and {@code remove} subcommands to the node command. */
     public static CommandLine withMemberCommands(Object nodeCommand) {
         return new CommandLine(nodeCommand)
                 .addSubcommand(new NodeDrainCommand())
@@ -134,7 +137,10 @@ public final class WalrusCommandLine {
         CommandLine cursor = new CommandLine(new CursorCommand());
         CommandLine seek = new CommandLine(new CursorCommitCommand());
         // Not an alias: its messages name the command that was typed.
-        seek.getCommandSpec().name("seek").usageMessage().description("The same as commit.");
+        seek.getCommandSpec()
+                .name("seek")
+                .usageMessage()
+                .description("An alias for 'walrus cursor commit'.");
         cursor.addSubcommand(seek);
         for (String name : List.of("commit", "seek")) {
             cursor.getSubcommands().get(name).setUnmatchedOptionsArePositionalParams(true);

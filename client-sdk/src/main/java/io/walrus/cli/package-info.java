@@ -1,9 +1,10 @@
 /**
- * The command line: one class per command, and a prompt with history and completion.
+ * The {@code walrus} command line, with one class per command and a prompt that offers history and
+ * completion.
  *
- * <p>Entry point: {@link io.walrus.cli.WalrusCommandLine}; the node's main adds its own commands to
- * it. Runs on the caller's thread and blocks it; speaks to servers by TCP only, through {@code
- * io.walrus.client}. Entries go to standard output byte for byte, everything else to standard
- * error. Never ends the process, never reads the environment.
+ * <p>The entry point is {@link io.walrus.cli.WalrusCommandLine}, to which the node's main class
+ * adds its own commands. Commands block the calling thread and connect to servers over TCP, using
+ * {@code io.walrus.client}. Entries are written to standard output byte for byte, and messages to
+ * standard error. This package never exits the process or reads environment variables.
  */
 package io.walrus.cli;

@@ -42,7 +42,7 @@ class BenchCommandsTest extends CliAtServer {
         assertThat(run.out())
                 .contains("p99.9 ms")
                 .containsPattern("puts +1,001\n")
-                .contains("1,001, none lost, none doubled, in order")
+                .contains("1,001, none lost, none duplicated, in order")
                 .containsPattern("\n *UP TO ms +REQUESTS +%\n")
                 .contains("  ##########");
     }
@@ -62,7 +62,8 @@ class BenchCommandsTest extends CliAtServer {
 
         assertThat(ended.get().exitCode()).as(ended.get().err()).isZero();
         assertThat(ended.get().out()).contains("puts/s").contains("p99 ms");
-        assertThat(ended.get().err()).contains("not read back, since it was stopped");
+        assertThat(ended.get().err())
+                .contains("Skipping verification because the benchmark was interrupted");
     }
 
     @Test
@@ -99,7 +100,7 @@ class BenchCommandsTest extends CliAtServer {
         CliRun run = run("bench", "put", "t", "--count", "20", "--verify");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("a promise was broken: 19 found, 1 lost, 0 doubled");
+        assertThat(run.err()).contains("verification failed: 19 found, 1 lost, 0 duplicated");
     }
 
     @Test
@@ -134,7 +135,9 @@ class BenchCommandsTest extends CliAtServer {
         CliRun run = run("bench", "put", "t", "--clients", "1", "--count", "20", "--verify");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("20 found, 0 lost, 0 doubled").doesNotContain(" 0 out of");
+        assertThat(run.err())
+                .contains("20 found, 0 lost, 0 duplicated")
+                .doesNotContain(" 0 out of");
     }
 
     @Test
@@ -158,8 +161,8 @@ class BenchCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
-                .contains("2 requests failed, one with: UNKNOWN perhaps")
-                .doesNotContain("promise");
+                .contains("2 requests failed, for example with: UNKNOWN perhaps")
+                .doesNotContain("verification failed");
         assertThat(run.out()).contains("19, none lost");
     }
 
@@ -198,7 +201,8 @@ class BenchCommandsTest extends CliAtServer {
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.out())
                 .containsPattern("gets +301\n")
-                .contains("300, none lost, none doubled, in order; 1 without a mark");
+                .contains(
+                        "300, none lost, none duplicated, in order; ignored 1 that 'bench put' did not mark");
     }
 
     @Test
@@ -230,7 +234,7 @@ class BenchCommandsTest extends CliAtServer {
 
         CliRun run = run("bench", "get", "t", "--clients", "2", "--rate", "1000", "--verify");
 
-        assertThat(run.err()).contains("a promise was broken: 10 found, 0 lost, 1 doubled");
+        assertThat(run.err()).contains("verification failed: 10 found, 0 lost, 1 duplicated");
     }
 
     @Test

@@ -179,9 +179,9 @@ class ClusterCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
-                .contains("NOT healthy: node 2 at " + second.address() + " does not answer")
-                .contains("topic t is led by no node that answers")
-                .contains("topic t misses segments [4]")
+                .contains("NOT healthy: node 2 at " + second.address() + " is not responding")
+                .contains("topic t has no reachable leader")
+                .contains("topic t is missing segments [4]")
                 .contains("(1 of 2 nodes answers, 1 topic)");
         JsonObject json = new JsonObject(run("cluster", "health", "-o", "json").out());
         assertThat(json.getBoolean("healthy")).isFalse();
@@ -196,7 +196,7 @@ class ClusterCommandsTest extends CliAtServer {
         CliRun run = run("cluster", "health");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.out()).contains("different metadata leaders: [1, 2]");
+        assertThat(run.out()).contains("disagree about the metadata leader: [1, 2]");
     }
 
     @Test
@@ -204,7 +204,7 @@ class ClusterCommandsTest extends CliAtServer {
         useServer(request -> node(request, 1, 1, "nowhere:port", "{\"leader_node\":1}"));
 
         assertThat(run("cluster", "health").out())
-                .contains("node 2 at nowhere:port does not answer");
+                .contains("node 2 at nowhere:port is not responding");
     }
 
     @Test

@@ -76,7 +76,7 @@ class CommandsTest {
         assertThat(run.out()).isEmpty();
         assertThat(run.errLines())
                 .containsExactly(
-                        "walrus: ERR NO_TOPIC unknown topic nope; create it with the command register nope");
+                        "walrus: ERR NO_TOPIC unknown topic nope; create it with walrus topic create nope");
     }
 
     @Test
@@ -105,7 +105,7 @@ class CommandsTest {
         CliRun run = run("get", "t", "-n", "100");
 
         assertThat(run.out()).isEqualTo("1\n2\n3\n");
-        assertThat(run.err()).contains("after 3");
+        assertThat(run.err()).contains("no more entries (read 3)");
     }
 
     @Test
@@ -280,7 +280,7 @@ class CommandsTest {
         assertThat(run.exitCode()).isEqualTo(3);
         assertThat(run.err())
                 .contains(
-                        "2 of 3 lines acknowledged, 1 may or may not be written; line 3: PUT t (1 bytes)");
+                        "2 of 3 lines acknowledged, 1 may or may not have been stored; line 3: PUT t (1 bytes)");
     }
 
     @Test
@@ -416,7 +416,9 @@ class CommandsTest {
         assertThat(run.out()).isEmpty();
         assertThat(run.errLines()).hasSize(2);
         assertThat(run.errLines().get(0)).startsWith("walrus: ");
-        assertThat(run.errLines().get(1)).startsWith("Try 'walrus").endsWith("for how it is used.");
+        assertThat(run.errLines().get(1))
+                .startsWith("Try 'walrus")
+                .endsWith("for more information.");
     }
 
     @Test
@@ -542,7 +544,7 @@ class CommandsTest {
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
                 .contains("ERR UNAUTHORIZED this node wants a token")
-                .contains("give it with --token-file FILE")
+                .contains("pass it with --token-file FILE")
                 .doesNotContain("AUTH <token>");
     }
 
@@ -555,8 +557,8 @@ class CommandsTest {
                                 "start it to read them, or REMOVE 2 force gives them up; LEAVE force leaves all the same"));
 
         assertThat(run("register", "t").err())
-                .contains("or node remove 2 --force gives them up")
-                .contains("node leave --force leaves all the same");
+                .contains("or 'walrus node remove 2 --force' gives them up")
+                .contains("'walrus node leave --force' leaves all the same");
     }
 
     @Test
@@ -577,7 +579,8 @@ class CommandsTest {
         CliRun run = CliRun.of("put", "t", "two", "words");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("quote an entry of several words: put TOPIC 'two words'");
+        assertThat(run.err())
+                .contains("put quotes around an entry that contains spaces: put TOPIC 'two words'");
         assertThat(CliRun.of("put", "t", "one", "--bach", "2").err())
                 .contains("--batch")
                 .doesNotContain("quote");

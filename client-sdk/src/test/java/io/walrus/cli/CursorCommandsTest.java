@@ -83,7 +83,7 @@ class CursorCommandsTest extends CliAtServer {
         assertThat(run.err()).contains("Try 'walrus cursor " + name + " --help'");
         assertThat(run("cursor", name, "--help").out())
                 .contains("Usage: walrus cursor " + name)
-                .containsSubsequence("--back", "The server:", "--addr");
+                .containsSubsequence("--back", "Connection options:", "--addr");
     }
 
     @Test
@@ -101,7 +101,7 @@ class CursorCommandsTest extends CliAtServer {
         CliRun run = run("cursor", "seek", "t", "nobody", "1:2", "--back");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("t has no cursor nobody").contains("cursor list");
+        assertThat(run.err()).contains("t has no cursor named nobody").contains("cursor list");
         assertThat(server.received()).noneMatch(request -> request instanceof Command.Seek);
     }
 
@@ -119,7 +119,8 @@ class CursorCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
-                .contains("ERR CURSOR_BACK no commit (cursor seek --back moves it back)");
+                .contains(
+                        "ERR CURSOR_BACK no commit (use 'walrus cursor seek --back' to move it back)");
     }
 
     @Test
@@ -151,7 +152,8 @@ class CursorCommandsTest extends CliAtServer {
         CliRun run = run("get", "t");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("it is gone; cursor skip t moves the shared cursor past it");
+        assertThat(run.err())
+                .contains("it is gone; 'walrus cursor skip t' moves the shared cursor past it");
     }
 
     @Test
@@ -160,7 +162,7 @@ class CursorCommandsTest extends CliAtServer {
 
         CliRun careless = run("topic", "delete", "a", "b");
         assertThat(careless.exitCode()).isEqualTo(2);
-        assertThat(careless.err()).contains("every entry of a, b for good");
+        assertThat(careless.err()).contains("permanently deletes every entry of a, b");
         assertThat(server.received()).isEmpty();
 
         assertThat(run("topic", "delete", "a", "b", "--yes").exitCode()).isZero();
@@ -183,8 +185,8 @@ class CursorCommandsTest extends CliAtServer {
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.errLines())
                 .containsExactly(
-                        "walrus: ERR NO_TOPIC unknown topic b; 'walrus topic list' shows those"
-                                + " there are; deleted: a");
+                        "walrus: ERR NO_TOPIC unknown topic b; list the existing topics with"
+                                + " 'walrus topic list'; already deleted: a");
         assertThat(server.received()).hasSize(2);
     }
 

@@ -63,8 +63,8 @@ class InputFilesTest extends CliAtServer {
         assertThat(run.exitCode()).isZero();
         assertThat(run.errLines())
                 .containsExactly(
-                        "walrus: line 2 is not UTF-8; it is sent as it is. --encoding windows-1252"
-                                + " converts such an input, --raw sends it without this hint",
+                        "walrus: line 2 is not valid UTF-8 and is sent unchanged. Use --encoding windows-1252"
+                                + " to convert the input, or --raw to suppress this warning.",
                         "3 of 3 lines acknowledged");
         assertThat(log.entries("t").get(1).getBytes()).isEqualTo("Zo\u00eb".getBytes(ISO_8859_1));
         assertThat(run("put", "t", "--raw", "--file", file.toString()).errLines())
@@ -96,7 +96,8 @@ class InputFilesTest extends CliAtServer {
         Path file = saved("one\rtwo\r", UTF_8);
 
         assertThat(run("put", "t", "--file", file.toString()).errLines().get(0))
-                .startsWith("walrus: line 1 has a \\r in it and is one entry; --separator '\\r'");
+                .startsWith(
+                        "walrus: line 1 contains \\r and is sent as one entry. Use --separator '\\r'");
         assertThat(run("put", "t", "--separator", "\\r", "--file", file.toString()).err())
                 .isEqualTo("2 of 2 lines acknowledged\n");
         assertThat(entries()).containsExactly("one\rtwo\r", "one", "two");
@@ -122,7 +123,7 @@ class InputFilesTest extends CliAtServer {
         CliRun run = run("put", "t", "--whole", "--file", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
-        assertThat(run.err()).contains("more than the 1048576 bytes that one entry may have");
+        assertThat(run.err()).contains("exceeds the limit of 1048576 bytes per entry");
         assertThat(log.entries("t")).isEmpty();
     }
 

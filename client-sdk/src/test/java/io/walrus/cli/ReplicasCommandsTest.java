@@ -25,9 +25,9 @@ class ReplicasCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.err())
-                .startsWith("OK: new segments of orders have 2 replicas")
+                .startsWith("OK: new segments of orders will have 2 replicas")
                 .contains("copied in the background")
-                .contains("'walrus topic describe orders' shows how far");
+                .contains("check the progress with 'walrus topic describe orders'");
         assertThat(server.received()).containsExactly(new Command.Replicas("orders", 2));
     }
 
@@ -36,7 +36,7 @@ class ReplicasCommandsTest extends CliAtServer {
         useServer(request -> new Reply.Ok());
 
         assertThat(run("topic", "replicas", "orders", "0").err())
-                .contains("as many replicas as the cluster says");
+                .contains("the cluster's default number of replicas");
         run("topic", "replicas", "orders", "as-cluster");
 
         assertThat(server.received())
@@ -49,8 +49,8 @@ class ReplicasCommandsTest extends CliAtServer {
         useServer(request -> new Reply.Ok());
 
         assertThat(run("cluster", "replicas", "3").err())
-                .startsWith("OK: new segments have 3 replicas")
-                .contains("'walrus cluster health' shows how far");
+                .startsWith("OK: new segments will have 3 replicas")
+                .contains("check the progress with 'walrus cluster health'");
         assertThat(server.received()).containsExactly(new Command.Factor(3));
     }
 
@@ -73,7 +73,7 @@ class ReplicasCommandsTest extends CliAtServer {
         assertThat(run("topic", "replicas", "t", "8").errLines().get(0))
                 .isEqualTo("walrus: replicas must be between 0 and 7, got 8");
         assertThat(run("topic", "create", "t", "--replicas", "many").errLines().get(0))
-                .isEqualTo("walrus: replicas is a number; came: many");
+                .isEqualTo("walrus: the number of replicas must be an integer, got many");
         assertThat(server.received()).isEmpty();
     }
 
@@ -90,7 +90,7 @@ class ReplicasCommandsTest extends CliAtServer {
                 .containsExactly(
                         "segments left to copy: 2",
                         "segments left to copy: 1",
-                        "OK, it has left and stops");
+                        "The node has left the cluster and is shutting down.");
     }
 
     @Test
@@ -101,6 +101,25 @@ class ReplicasCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
         assertThat(run.err()).contains("ERR NO_LEADER", "no other node is live");
+    }
+
+    @Test
+    void removeMentionsLostEntriesOnlyWhenForced() {
+        useServer(request -> Reply.ok());
+
+        CliRun safe =
+                new CliRun()
+                        .with(new NodeRemoveCommand())
+                        .run("remove", "2", "--addr", server.address());
+        CliRun forced =
+                new CliRun()
+                        .with(new NodeRemoveCommand())
+                        .run("remove", "2", "--force", "--addr", server.address());
+
+        assertThat(safe.errLines()).containsExactly("Removed node 2 from the cluster.");
+        assertThat(forced.err())
+                .startsWith("Removed node 2 from the cluster.")
+                .contains("Any entries that only this node held can no longer be read.");
     }
 
     private CliRun leave() {

@@ -256,8 +256,7 @@ class RetentionCommandsTest extends CliAtServer {
     @Test
     void wrongValueIsAUsageErrorBeforeAnythingIsSent() {
         assertThat(run("topic", "retention", "t", "--keep-bytes", "much").errLines().get(0))
-                .isEqualTo(
-                        "walrus: --keep-bytes: a size such as 10GiB or 500MB is wanted; came: much");
+                .isEqualTo("walrus: --keep-bytes must be a size such as 10GiB or 500MB, got much");
         assertThat(run("topic", "retention", "t", "--keep-entries", "0").exitCode()).isEqualTo(2);
         assertThat(run("topic", "retention", "t", "--keep-age", "soon").exitCode()).isEqualTo(2);
         assertThat(run("topic", "retention", "t", "--keep-everything", "--keep-unread").exitCode())

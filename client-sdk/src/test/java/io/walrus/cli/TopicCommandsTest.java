@@ -188,7 +188,7 @@ class TopicCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.errLines()).hasSize(1);
-        assertThat(run.err()).contains("no JSON object");
+        assertThat(run.err()).contains("not a JSON object");
     }
 
     @Test
@@ -207,7 +207,8 @@ class TopicCommandsTest extends CliAtServer {
         CliRun run = CliRun.of("topic");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("topic wants one of: list, create, describe, delete");
+        assertThat(run.err())
+                .contains("topic requires a subcommand: list, create, describe, delete");
     }
 
     @Test

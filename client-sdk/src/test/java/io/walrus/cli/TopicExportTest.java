@@ -57,7 +57,7 @@ class TopicExportTest extends CliAtServer {
         CliRun run = run("topic", "export", "t", "-");
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.out()).isEqualTo(TWO_LINES);
-        assertThat(run.err()).isEqualTo("entries exported: 2\n");
+        assertThat(run.err()).isEqualTo("Exported 2 entries.\n");
     }
 
     @Test
@@ -88,7 +88,7 @@ class TopicExportTest extends CliAtServer {
             Path file = dir.resolve(name);
             CliRun more = export(file);
             assertThat(more.err())
-                    .isEqualTo("resuming after entry 1:1 of " + file + "\nentries exported: 1\n");
+                    .isEqualTo("resuming after entry 1:1 of " + file + "\nExported 1 entry.\n");
             assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
             assertThat(export(file).exitCode()).isZero();
             assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
@@ -122,7 +122,7 @@ class TopicExportTest extends CliAtServer {
             Path file = Files.writeString(dir.resolve("notes"), content);
             CliRun run = export(file);
             assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
-            assertThat(run.err()).contains("nothing was written").contains("ame another file");
+            assertThat(run.err()).contains("nothing was written").contains("hoose another file");
             assertThat(file).hasContent(content);
         }
     }
@@ -165,7 +165,7 @@ class TopicExportTest extends CliAtServer {
                 });
         CliRun more = export(file);
         assertThat(more.exitCode()).as(more.err()).isZero();
-        assertThat(more.err()).contains("entries behind 1:1 are missing");
+        assertThat(more.err()).contains("entries after 1:1 are missing");
         assertThat(text(file))
                 .isEqualTo(
                         """
@@ -240,7 +240,7 @@ class TopicExportTest extends CliAtServer {
             CliRun run = export(file);
 
             assertThat(run.exitCode()).as(run.err()).isZero();
-            assertThat(run.err()).contains("removed the incomplete end", "entries exported: 1");
+            assertThat(run.err()).contains("removed the incomplete end", "Exported 1 entry");
             assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
         }
     }
@@ -254,7 +254,7 @@ class TopicExportTest extends CliAtServer {
         var ownerOnly = PosixFilePermissions.fromString("rw-------");
         Files.setPosixFilePermissions(file, ownerOnly);
 
-        assertThat(export(file).err()).contains("entries exported: 0");
+        assertThat(export(file).err()).contains("Exported 0 entries");
         assertThat(text(file)).isEqualTo(TWO_LINES);
         assertThat(Files.getPosixFilePermissions(file)).isEqualTo(ownerOnly);
     }
@@ -264,7 +264,7 @@ class TopicExportTest extends CliAtServer {
         log.with("t", "a \"b\"\n", "c", "d");
         Path file = Files.writeString(dir.resolve("t"), TWO_LINES.strip());
 
-        assertThat(export(file).err()).contains("entries exported: 1");
+        assertThat(export(file).err()).contains("Exported 1 entry");
         assertThat(text(file)).isEqualTo(TWO_LINES + THIRD_LINE);
     }
 

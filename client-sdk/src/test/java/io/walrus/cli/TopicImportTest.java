@@ -65,7 +65,7 @@ class TopicImportTest extends CliAtServer {
         Files.writeString(file, lines(0, 2_500) + "\n");
         CliRun run = importFile();
         assertThat(run.exitCode()).as(run.err()).isZero();
-        assertThat(run.err()).isEqualTo("entries imported: 2,500\n");
+        assertThat(run.err()).isEqualTo("Imported 2,500 entries.\n");
         assertStored(2_500);
         assertThat(dir)
                 .isDirectoryContaining(file::equals)
@@ -77,7 +77,7 @@ class TopicImportTest extends CliAtServer {
         Files.writeString(file, lines(0, 1_200) + "{\"text\":1200}\n" + lines(1_201, 1_300));
         CliRun broken = importFile();
         assertThat(broken.exitCode()).isEqualTo(ExitCode.REFUSED);
-        assertThat(broken.err()).contains("t.jsonl, line 1201: ", "entries imported: 1,200");
+        assertThat(broken.err()).contains("t.jsonl, line 1201: ", "Imported 1,200 entries");
         assertStored(1_200);
 
         Files.writeString(file, lines(0, 1_300));
@@ -113,7 +113,7 @@ class TopicImportTest extends CliAtServer {
         Files.writeString(file, "{\"text\":\"new\"}\n" + lines(0, 1_200));
         CliRun changed = importFile();
         assertThat(changed.exitCode()).isEqualTo(ExitCode.USAGE);
-        assertThat(changed.err()).contains("have changed since; remove " + file);
+        assertThat(changed.err()).contains("have changed since they were sent; remove " + file);
         assertStored(1_200);
     }
 
@@ -164,7 +164,7 @@ class TopicImportTest extends CliAtServer {
         String line = "{\"segment\":@,\"offset\":@,\"time\":@,\"other\":@,\"text\":\"0\"}\n";
         Files.writeString(file, line.replace("@", value));
 
-        assertThat(importFile().err()).isEqualTo("entries imported: 1\n");
+        assertThat(importFile().err()).isEqualTo("Imported 1 entry.\n");
         assertStored(1);
     }
 
@@ -181,7 +181,7 @@ class TopicImportTest extends CliAtServer {
     void unicodeEncodingsAreDetectedWithAndWithoutAMark(String encoding) throws IOException {
         for (String mark : List.of("", "\ufeff")) {
             Files.writeString(file, mark + "{\"text\":\"é\"}\r\n", Charset.forName(encoding));
-            assertThat(importFile().err()).isEqualTo("entries imported: 1\n");
+            assertThat(importFile().err()).isEqualTo("Imported 1 entry.\n");
         }
         assertThat(log.entries("t")).containsExactly(Buffer.buffer("é"), Buffer.buffer("é"));
     }
@@ -230,7 +230,7 @@ class TopicImportTest extends CliAtServer {
         var writer = new FutureTask<>(() -> Files.write(file, member(lines(0, 10))));
         new Thread(writer).start();
 
-        assertThat(importFile().err()).isEqualTo("entries imported: 10\n");
+        assertThat(importFile().err()).isEqualTo("Imported 10 entries.\n");
         writer.get();
     }
 
@@ -273,7 +273,8 @@ class TopicImportTest extends CliAtServer {
         CliRun run = importFile();
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
-        assertThat(run.err()).contains("line 2: the entry has 1048570 bytes", "upgrade the nodes");
+        assertThat(run.err())
+                .contains("line 2: the entry is 1048570 bytes long", "upgrade the nodes");
         assertStored(1);
     }
 

@@ -13,25 +13,25 @@ class UsageErrorsTest {
     @ParameterizedTest
     @ValueSource(strings = {"foo", "topic foo"})
     void unknownCommandIsReported(String line) {
-        assertThat(firstLine(line)).isEqualTo("walrus: there is no command 'foo' here");
+        assertThat(firstLine(line)).isEqualTo("walrus: unknown command 'foo'");
     }
 
     @Test
     void similarCommandIsSuggested() {
         assertThat(firstLine("topic lisd"))
-                .startsWith("walrus: there is no command 'lisd' here; did you mean ")
+                .startsWith("walrus: unknown command 'lisd'; did you mean ")
                 .contains("list");
     }
 
     @Test
     void dissimilarCommandHasNoSuggestion() {
-        assertThat(firstLine("bogus")).isEqualTo("walrus: there is no command 'bogus' here");
+        assertThat(firstLine("bogus")).isEqualTo("walrus: unknown command 'bogus'");
     }
 
     @Test
     void superfluousArgumentIsNamed() {
         assertThat(firstLine("topic list all of them"))
-                .isEqualTo("walrus: 'topic list' takes no more arguments; came: all of them");
+                .isEqualTo("walrus: too many arguments for 'topic list': all of them");
     }
 
     @ParameterizedTest
@@ -42,8 +42,7 @@ class UsageErrorsTest {
                         .with(WalrusCommandLine.withMemberCommands(new NodeWord()))
                         .run((line + " 2").split(" "));
 
-        assertThat(run.errLines().get(0))
-                .endsWith("came: 2; it is the node at --addr HOST:PORT that does it");
+        assertThat(run.errLines().get(0)).endsWith("': 2; select the node with --addr HOST:PORT");
     }
 
     /** In the place of the command that starts a node, which this module does not know. */

@@ -6,11 +6,11 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
 /**
- * How many requests took longer than one time and not longer than another. The limits go 1, 2, 5,
- * 10 and so on, so that a bucket is about twice as wide as the one before it.
+ * The number of requests whose latency falls within a range. The limits follow the sequence 1, 2,
+ * 5, 10, so each bucket is about twice as wide as the previous one.
  *
- * @param aboveNanos exclusive
- * @param upToNanos inclusive
+ * @param aboveNanos the lower limit, exclusive
+ * @param upToNanos the upper limit, inclusive
  */
 public record LatencyBucket(long aboveNanos, long upToNanos, long count) {
 

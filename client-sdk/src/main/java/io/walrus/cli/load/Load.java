@@ -10,7 +10,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** One load: starts its sessions, waits for the last reply, and reports. */
+/**
+ * One benchmark run, which starts its sessions, waits for the last reply and reports the results.
+ */
 public final class Load {
 
     private final Vertx vertx;
@@ -22,7 +24,7 @@ public final class Load {
     private final LongAdder entriesSoFar = new LongAdder();
     private volatile boolean isStopped;
 
-    /** A load that runs on that Vert.x, with clients of those options. */
+    /** Creates a run on the given Vert.x instance. Its clients use {@code clientOptions}. */
     public Load(
             Vertx vertx,
             WalrusClientOptions clientOptions,
@@ -38,37 +40,41 @@ public final class Load {
         this.taken = new ReceivedEntries(options.clients());
     }
 
-    /** Appends entries until the time or the number is reached. */
+    /** Appends entries until the duration or the request limit is reached. */
     public Future<LoadReport> put() {
         return run(new PutOperation(options, account));
     }
 
-    /** Takes entries until the time or the number is reached, or the topic is empty. */
+    /**
+     * Consumes entries until the duration or the request limit is reached, or the topic is empty.
+     */
     public Future<LoadReport> get() {
         return run(new GetOperation(options, taken));
     }
 
-    /** Sends nothing more; the load is over when the replies are in. Any thread. */
+    /**
+     * Stops sending requests. The run ends when all replies have arrived. Any thread may call this.
+     */
     public void stop() {
         isStopped = true;
     }
 
-    /** Whether it was stopped early. */
+    /** Returns whether the run was stopped early. */
     public boolean isStopped() {
         return isStopped;
     }
 
-    /** How many entries were answered so far; any thread. */
+    /** Returns the number of entries completed so far. Any thread may call this. */
     public long entriesSoFar() {
         return entriesSoFar.sum();
     }
 
-    /** What became of each entry; complete when the load is over. */
+    /** Returns the outcome of each appended entry. It is complete once the run has ended. */
     public SentEntries account() {
         return account;
     }
 
-    /** What was taken, if an account is kept; complete when the load is over. */
+    /** Returns the consumed entries, if they are tracked. It is complete once the run has ended. */
     public ReceivedEntries taken() {
         return taken;
     }

@@ -1,18 +1,18 @@
 package io.walrus.cli.load;
 
 /**
- * What a load is.
+ * The settings of a benchmark run.
  *
- * @param topic where it goes; must exist
- * @param clients how many connections
- * @param inFlight how many requests each has waiting for a reply at most
- * @param entryBytes how large each entry that is put is
- * @param batch how many entries a request that gets asks for
- * @param ratePerSecond how many requests a second all clients send together; 0 for no limit
- * @param durationMillis when to stop; {@link #UNLIMITED} for never
- * @param requestsMax how many requests to send; {@link #UNLIMITED} for no limit
- * @param isKeepingAccount whether what was acknowledged or taken is remembered, a bit or two an
- *     entry
+ * @param topic the topic, which must exist
+ * @param clients the number of connections
+ * @param inFlight the maximum number of requests in flight per connection
+ * @param entryBytes the size of each appended entry
+ * @param batch the maximum number of entries per read request
+ * @param ratePerSecond the total number of requests per second, or 0 for no limit
+ * @param durationMillis how long to run, or {@link #UNLIMITED}
+ * @param requestsMax the number of requests to send, or {@link #UNLIMITED}
+ * @param isKeepingAccount whether to track acknowledged and consumed entries, which costs one or
+ *     two bits per entry
  */
 public record LoadOptions(
         String topic,
@@ -25,7 +25,7 @@ public record LoadOptions(
         long requestsMax,
         boolean isKeepingAccount) {
 
-    /** No end but the other one. */
+    /** Disables the duration limit or the request limit. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     /** How many of the requests this client sends. */

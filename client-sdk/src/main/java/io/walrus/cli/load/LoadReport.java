@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** How a load went: counts of entries, and latencies of requests that were answered. */
+/** The results of a benchmark run: entry counts, and the latencies of the answered requests. */
 public final class LoadReport {
 
     private final long entries;
@@ -41,43 +41,43 @@ public final class LoadReport {
         return new LoadReport(sessions);
     }
 
-    /** How many entries were answered. */
+    /** Returns the number of entries that were appended or consumed. */
     public long entries() {
         return entries;
     }
 
-    /** Their payload bytes. */
+    /** Returns the total payload size of those entries, in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** How many requests failed. */
+    /** Returns the number of failed requests. */
     public long failures() {
         return failures;
     }
 
-    /** From the first request to the last answer, in seconds. */
+    /** Returns the time from the first request to the last reply, in seconds. */
     public double seconds() {
         return nanos / (double) TimeUnit.SECONDS.toNanos(1);
     }
 
-    /** Entries a second. */
+    /** Returns the number of entries per second. */
     public double rate() {
         return nanos <= 0 ? 0 : entries / seconds();
     }
 
-    /** The latency that so many percent of the requests did not exceed, in milliseconds. */
+    /** Returns the latency at the given percentile, in milliseconds. */
     public double millisAt(double percentile) {
         return latencies.getValueAtPercentile(percentile)
                 / (double) TimeUnit.MILLISECONDS.toNanos(1);
     }
 
-    /** The latencies in buckets, shortest first; all of them together are all answered requests. */
+    /** Returns a histogram of the latencies of all answered requests, shortest first. */
     public List<LatencyBucket> latencies() {
         return LatencyBucket.of(latencies);
     }
 
-    /** What one of the failed requests failed with. */
+    /** Returns the cause of one of the failures, if any request failed. */
     public Optional<Throwable> lastFailure() {
         return Optional.ofNullable(lastFailure);
     }

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Runs a load against a server in this process that stores nothing, so that the JVM has compiled
- * the client before a measurement begins. The real topic gets no entry from it and loses none.
+ * Runs a benchmark against an in-process server that stores nothing, so that the JVM compiles the
+ * client before the measurement begins. The real topic is not affected.
  */
 public final class LoadWarmUp {
     private static final long MILLIS_MAX = 3_000;
@@ -25,7 +25,9 @@ public final class LoadWarmUp {
 
     private LoadWarmUp() {}
 
-    /** Takes three seconds at most, and no more time or requests than the measurement. */
+    /**
+     * Runs the warm-up for up to three seconds, within the measured run's time and request limits.
+     */
     public static Future<LoadReport> run(
             Vertx vertx, LoadOptions measured, Function<Load, Future<LoadReport>> start) {
         var options =

@@ -11,9 +11,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Reads a topic again from where a load began, and holds it against the load's account: what was
- * acknowledged must be there once, what is unknown at most once, and each client's entries in the
- * order it sent them. Entries of others are passed over.
+ * Verifies a run by reading the topic from the place where the run began. An acknowledged entry
+ * must appear exactly once, and an entry with an unknown outcome at most once. Each client's
+ * entries must be in the order in which it sent them. Entries from other writers are ignored.
  */
 public final class ReadBack {
 
@@ -33,7 +33,10 @@ public final class ReadBack {
         }
     }
 
-    /** Reads from the place to the end; completes on the caller's context. */
+    /**
+     * Reads from {@code from} to the end of the topic. The future completes on the caller's
+     * context.
+     */
     public static Future<LoadFindings> run(
             WalrusClient client, String topic, Place from, SentEntries account) {
         ReadBack readBack = new ReadBack(account);

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a load took under the shared cursor, held against the marks that loads put on entries: each
- * at most once, none left out between the first and the last that came, and to each taker in the
- * order in which it was sent.
+ * Checks the entries that a run consumed from the shared cursor against the marks in them. Each
+ * entry must arrive at most once, there must be no gap between the first and the last, and each
+ * consumer must receive entries in the order in which they were sent.
  *
- * <p>Each taker's part is written on its own event loop only; {@link #findings} belongs behind the
- * end of the load.
+ * <p>Each consumer's part is written only on its own event loop. Call {@link #findings} only after
+ * the run has ended.
  */
 public final class ReceivedEntries {
 
@@ -59,7 +59,7 @@ public final class ReceivedEntries {
         sent.last = Math.max(sent.last, stamp.sequence());
     }
 
-    /** What all takers together were given. */
+    /** Returns the combined result for all consumers. */
     public LoadFindings findings() {
         Map<Sender, BitSet> all = new HashMap<>();
         long doubled = 0;

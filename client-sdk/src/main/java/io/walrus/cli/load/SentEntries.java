@@ -5,10 +5,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * What became of every entry of a run, by client and sequence: acknowledged, or perhaps written.
+ * Records, by client and sequence number, whether each entry of a run was acknowledged or has an
+ * unknown outcome.
  *
- * <p>Each client's part is written on its own event loop only; it may be read when the load is
- * over.
+ * <p>Each client's part is written only on its own event loop, and may be read after the run has
+ * ended.
  */
 public final class SentEntries {
 

@@ -126,7 +126,7 @@ class CommandLineJarTest {
         WalrusJar.Result bench =
                 walrus("bench", "put", "load", "--count", "3000", "--in-flight", "20", "--verify");
         assertThat(bench.exitCode()).as(bench.out() + bench.err()).isZero();
-        assertThat(bench.out()).contains("3,000, none lost, none doubled, in order");
+        assertThat(bench.out()).contains("3,000, none lost, none duplicated, in order");
         assertThat(walrus("stat", "load", "-n", "1", "--every", "10ms").out()).contains(" 3000 ");
     }
 

@@ -75,7 +75,7 @@ class MovingDataTest {
         }
         String file = dir.resolve("from.jsonl.gz").toString();
         assertThat(walrus("topic", "export", "from", file).err())
-                .isEqualTo("entries exported: 2,501\n");
+                .isEqualTo("Exported 2,501 entries.\n");
         walrus("topic", "import", "to", file);
         assertThat(entries("to")).isEqualTo(numbers("%d\n") + "last\n");
         assertThat(walrus("topic", "export", "from", "-", "--from", "2:0").out())

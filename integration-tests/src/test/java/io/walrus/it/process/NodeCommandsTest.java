@@ -36,7 +36,7 @@ class NodeCommandsTest {
             ok("--addr", two.address(), "put", "events", "x");
             ok("--addr", two.address(), "topic", "roll", "events");
             assertThat(ok("node", "drain", "--addr", two.address()).err())
-                    .contains("it leads nothing");
+                    .contains("It no longer leads any segments.");
             assertThat(ok("--addr", one.address(), "state", "events").out())
                     .contains("\"leader_node\":1");
             ok("node", "drain", "--undo", "--addr", two.address());
