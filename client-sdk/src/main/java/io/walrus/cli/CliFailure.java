@@ -28,7 +28,7 @@ final class CliFailure extends RuntimeException {
                         "(SEEK moves it back)", "(use 'walrus cursor seek --back' to move it back)")
                 .replace("STATE tells its segments", "'walrus topic describe' lists its segments")
                 .replace("send AUTH <token> first", "pass it with --token-file FILE")
-                .replace("does it speak TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
+                .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
                 .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
                 .replace("LEAVE does that", "use 'walrus node leave' instead")
                 .replaceFirst("SKIP (\\S+) 0 0 moves", "'walrus cursor skip $1' moves")

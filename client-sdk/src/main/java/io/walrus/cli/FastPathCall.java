@@ -101,10 +101,13 @@ final class FastPathCall {
             return read(socket, (int) length, deadlineNanos);
         } catch (EOFException closed) {
             throw lost(
-                    "the server closed the connection and answered nothing; does it speak TLS?",
+                    "the server closed the connection without replying; does it require TLS?",
                     closed);
         } catch (SocketTimeoutException silent) {
-            throw failed(Kind.TIMED_OUT, "no reply in time", silent);
+            throw failed(
+                    Kind.TIMED_OUT,
+                    "timed out waiting for a reply from " + request.address(),
+                    silent);
         } catch (IOException broken) {
             throw lost("the connection failed", broken);
         }
@@ -176,12 +179,10 @@ final class FastPathCall {
     }
 
     private CliFailure lost(String why, IOException cause) {
-        return failed(Kind.CONNECTION_LOST, why, cause);
+        return failed(Kind.CONNECTION_LOST, why + " (" + request.address() + ")", cause);
     }
 
     private CliFailure failed(Kind kind, String why, IOException cause) {
-        return CliFailure.of(
-                WalrusClientException.sent(
-                        kind, request.command(), why + " (" + request.address() + ")", cause));
+        return CliFailure.of(WalrusClientException.sent(kind, request.command(), why, cause));
     }
 }
