@@ -1,4 +1,9 @@
-/** The log engine and its tools. Needs the JDK only, but for the backend on io_uring. */
+/**
+ * The embedded, crash-safe log of Walrus, and the tools that inspect its files. Start with {@link
+ * io.walrus.wal.Wal}.
+ *
+ * <p>The module depends only on the JDK. The optional io_uring backend also needs Netty.
+ */
 module io.walrus.wal {
     // Before Java 22, nothing else can unmap a file.
     requires jdk.unsupported;

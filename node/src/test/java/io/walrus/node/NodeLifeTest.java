@@ -192,7 +192,7 @@ class NodeLifeTest {
 
         assertThatThrownBy(() -> NodeFixture.start(dir).close())
                 .hasMessageContaining(identity + " has format 2")
-                .hasMessageContaining("start the release that wrote it");
+                .hasMessageContaining("Start the release that wrote it");
 
         assertThat(changed()).isEqualTo(before);
     }

@@ -1,26 +1,32 @@
 package io.walrus.wal;
 
-/** How stream files are written and read; the bytes on disk are the same. */
+/**
+ * The way in which the log reads and writes its topic files. All backends use the same file format,
+ * so you can switch between them whenever you open a log.
+ */
 public enum Backend {
     /**
-     * Through mapped memory that was prepared ahead: the fastest. A place that the disk cannot read
-     * ends the process. On Windows, which cannot truncate or delete a mapped file, entries are read
-     * and written as with {@link #FILE_CHANNEL} instead.
+     * Uses preallocated, memory-mapped files. This is the fastest backend, but an unreadable disk
+     * sector terminates the process. Windows cannot truncate or delete a mapped file, so there this
+     * backend reads and writes entries like {@link #FILE_CHANNEL}.
      */
     MAPPED,
     /**
-     * Through {@code FileChannel} writes: no mappings of files with entries. A place that the disk
-     * cannot read is an error of that read. An append needs as much heap as its own size: think of
-     * it for batches of many megabytes.
+     * Uses {@code FileChannel}, and never maps topic files. An unreadable disk sector fails only
+     * the read that needs it. An append needs as much free heap as its own size, which matters for
+     * batches of many megabytes.
      */
     FILE_CHANNEL,
     /**
-     * Through Linux's io_uring: no mappings of files with entries, and {@link #FILE_CHANNEL}'s need
-     * of heap for appends of more than 32 KiB. Needs Netty's {@code
-     * netty-transport-native-io_uring} beside this library, from Netty 4.2.13 to 4.2.17; {@link
-     * Wal#obstacle} reports whether it works here.
+     * Uses Linux io_uring, and never maps topic files. An append of more than 32 KiB needs heap as
+     * it does with {@link #FILE_CHANNEL}. Your application must include Netty's {@code
+     * netty-transport-native-io_uring}, version 4.2.13 to 4.2.17. Call {@link Wal#obstacle} to
+     * check whether this backend is available.
      */
     IO_URING,
-    /** The one that measurements found fastest, the default: {@link #MAPPED} everywhere so far. */
+    /**
+     * Selects the fastest backend, which is currently {@link #MAPPED} on every system. This is the
+     * default.
+     */
     AUTO
 }

@@ -3,24 +3,25 @@ package io.walrus.wal;
 import java.nio.ByteBuffer;
 
 /**
- * One entry as it was appended.
+ * An entry that was read from a topic.
  *
- * @param offset its place in the topic, 0-based, dense
- * @param timestampMillis wall-clock time of its append, milliseconds since 1970; entries of one
- *     batch share it. It decreases within a topic only if the clock went back by more than a minute
- * @param payload its bytes, read-only, from position 0 to its limit; a copy that stays valid after
- *     the topic is deleted or the log is closed
+ * @param offset the entry's offset in the topic. Offsets start at 0 and have no gaps.
+ * @param timestampMillis the wall-clock time of the append, in milliseconds since the epoch. All
+ *     entries of a batch have the same timestamp. Within a topic, timestamps decrease only if the
+ *     clock went back by more than a minute.
+ * @param payload the data, in a read-only buffer from position 0 to its limit. It is a copy, which
+ *     stays valid after the topic is deleted or the log is closed.
  */
 public record Entry(long offset, long timestampMillis, ByteBuffer payload) {
 
-    /** A copy of the payload. */
+    /** Returns a copy of the payload's remaining bytes, without changing the buffer's position. */
     public byte[] bytes() {
         var bytes = new byte[payload.remaining()];
         payload.duplicate().get(bytes);
         return bytes;
     }
 
-    /** Shows the place and the size, never the payload. */
+    /** Returns the offset and the payload size. The result never includes the payload itself. */
     @Override
     public String toString() {
         return "entry " + offset + " (" + payload.remaining() + " bytes)";

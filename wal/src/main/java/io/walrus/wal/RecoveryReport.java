@@ -5,15 +5,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What opening a log found.
+ * Describes what recovery found when a log was opened. Recovery does not scan sealed or
+ * checkpointed files, so use {@code walrus wal verify} to check a whole log.
  *
- * @param topics streams that were there
- * @param filesScanned files that were read frame by frame; sealed and checkpointed ones are not
- * @param bytesScanned bytes of them
- * @param cuts torn tails that were cut
- * @param damages places where complete frames are damaged; they are kept and each read of them is
- *     an error
- * @param took time of the whole opening
+ * @param topics the number of topics in the log
+ * @param filesScanned the number of files that recovery read frame by frame
+ * @param bytesScanned the number of bytes that it scanned in those files
+ * @param cuts the torn writes that it removed
+ * @param damages the damage that it found. Damaged entries stay in their files, and reading one
+ *     fails with {@code DAMAGED}.
+ * @param took how long recovery took
  */
 public record RecoveryReport(
         int topics,
@@ -23,29 +24,51 @@ public record RecoveryReport(
         List<Damage> damages,
         Duration took) {
 
+    /** Creates a report with unmodifiable copies of the lists. */
     public RecoveryReport {
         cuts = List.copyOf(cuts);
         damages = List.copyOf(damages);
     }
 
-    /** A torn tail: nothing valid followed it. */
+    /**
+     * A write that a crash left incomplete at the end of a topic, and that recovery removed.
+     *
+     * @param topic the topic name
+     * @param file the file that contained the write
+     * @param position the byte position in the file at which the removed data began
+     * @param bytes the number of bytes removed
+     */
     public record Cut(String topic, Path file, long position, long bytes) {}
 
-    /** A damaged place in the middle of a file; what follows it is readable. */
+    /**
+     * A damaged part of a file. The intact entries after it can still be read.
+     *
+     * @param topic the topic name, or an empty string if the damage is in the journal
+     * @param file the damaged file, or the topic's directory if its files are missing
+     * @param position the byte position in the file at which the damage begins
+     * @param offset the offset of the first affected entry, or -1 if the damage is in the journal
+     * @param what a description of the damage, for people to read
+     */
     public record Damage(String topic, Path file, long position, long offset, String what) {}
 
-    /** One line for a person. */
+    /** Returns a one-line summary for people to read. Its wording can change in any release. */
     public String summary() {
         long cutBytes = cuts.stream().mapToLong(Cut::bytes).sum();
         String scanned =
-                "%d streams, %.1f MB read in %d ms"
-                        .formatted(topics, bytesScanned / 1e6, took.toMillis());
+                "scanned %.1f MB of %s in %d ms"
+                        .formatted(bytesScanned / 1e6, count(topics, "stream"), took.toMillis());
         String cut =
                 cuts.isEmpty()
-                        ? "nothing cut"
-                        : "cut %d torn tails, %d bytes".formatted(cuts.size(), cutBytes);
+                        ? "no torn writes"
+                        : "removed %s (%s)"
+                                .formatted(
+                                        count(cuts.size(), "torn write"), count(cutBytes, "byte"));
         return damages.isEmpty()
                 ? scanned + ", " + cut
-                : scanned + ", " + cut + ", " + damages.size() + " DAMAGED places";
+                : scanned + ", " + cut + ", found " + count(damages.size(), "DAMAGED place");
+    }
+
+    private static String count(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
     }
 }

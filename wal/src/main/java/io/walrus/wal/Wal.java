@@ -31,16 +31,25 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A log: append, read, and move cursors, with a choice of durability.
+ * An embedded, crash-safe log. It stores topics, which are named, append-only sequences of entries.
+ * The entries of a topic are totally ordered, and their offsets start at 0 and have no gaps.
  *
- * <p>Thread-safe. Appends to one topic are in one order, and offsets are dense from 0. An append
- * writes on the caller's thread; if it must wait for a sync, the sync runs on the engine's threads
- * and is shared. Reads take no lock and never wait for one. An interrupt neither ends a wait nor
- * harms the log; it is kept for the caller.
+ * <p><b>Durability.</b> An append is <i>acknowledged</i> when the call returns or its stage
+ * completes. An acknowledged entry survives a process crash. The {@link FsyncPolicy} determines
+ * when it becomes <i>durable</i>, which means that it also survives a power cut.
  *
- * <p>Failures are {@link WalException}s, which say whether a retry makes sense and whether it may
- * have happened. Once a write or sync has failed, nothing is acknowledged any more until the log is
- * opened again; reads go on.
+ * <p><b>Threads.</b> This class is thread-safe. An append writes on the calling thread. Syncs run
+ * on the log's own threads, and concurrent appends share them. Reads by offset do not take the
+ * topic's append lock or wait for a sync. Calls that move the same cursor run one at a time, and
+ * may wait for a sync. An interrupt neither cancels a call nor harms the log, and the thread's
+ * interrupt status is preserved.
+ *
+ * <p><b>Failures.</b> Methods throw {@link WalException}, whose {@link WalException#kind() kind}
+ * shows whether you can retry and whether the operation may have taken effect. Unless a method says
+ * otherwise, it throws {@code CLOSED} after the log has been closed, {@code ILLEGAL_NAME} if a
+ * topic or cursor name is invalid, and {@code NO_TOPIC} if the topic does not exist. After a write
+ * or sync has failed, the log acknowledges nothing until you reopen it, but reads that do not move
+ * a cursor keep working.
  */
 public final class Wal implements Closeable {
 
@@ -61,18 +70,24 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Opens the log in a directory, or begins a new one; recovers what a crash left.
+     * Opens the log in the configured directory, or creates it if there is none. After a crash,
+     * this method recovers the log before it returns; {@link #recovery()} reports the result. The
+     * log locks its directory until it is closed.
      *
-     * @throws WalException LOCKED, FOREIGN, NEWER_VERSION or DAMAGED with nothing changed; FULL or
-     *     IO if the disk refuses, or if {@code IO_URING} was chosen and does not work here
+     * @throws WalException {@code LOCKED}, {@code FOREIGN}, {@code NEWER_VERSION} or {@code
+     *     DAMAGED} if the directory cannot be used, in which case nothing was changed; {@code
+     *     ILLEGAL_NAME} if the namespace is invalid; {@code FULL} if the disk is full; {@code IO}
+     *     if the disk fails, or if {@link Backend#IO_URING} is selected but not available
      */
     public static Wal open(WalOptions options) {
         return open(options, options.backend() == Backend.IO_URING ? Uring.disk() : new RealDisk());
     }
 
     /**
-     * Why a backend does not work on this machine, and what to do; empty if it does. Tries it for a
-     * moment, without a file.
+     * Checks whether a backend works on this machine. The check starts the backend briefly and does
+     * not touch any log.
+     *
+     * @return the reason why the backend does not work and how to fix it, or empty if it works
      */
     public static Optional<String> obstacle(Backend backend) {
         return backend == Backend.IO_URING ? Uring.obstacle() : Optional.empty();
@@ -93,7 +108,7 @@ public final class Wal implements Closeable {
         }
     }
 
-    /** Appends one entry; see {@link #append(String, ByteBuffer)}. */
+    /** Appends one entry from a byte array. See {@link #append(String, ByteBuffer)}. */
     public long append(String topic, byte[] payload) {
         Stream stream = appendable(topic, payload.length);
         FrameBody.One body = entry.get().holding(payload);
@@ -105,12 +120,19 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Appends one entry, and makes the topic if there is none.
+     * Appends one entry, creating the topic if it does not exist. Blocks until the entry is as
+     * durable as the {@link FsyncPolicy} requires.
      *
-     * @param payload its remaining bytes are copied; its position stays. Empty is legal
-     * @return the entry's offset, once it is as durable as the policy promises
-     * @throws WalException ILLEGAL_NAME, ENTRY_TOO_LARGE, SEALED, FULL, STOPPED or CLOSED with
-     *     nothing appended; FAILED if it may have been
+     * @param topic the topic name, which consists of characters from {@code [A-Za-z0-9._-]} and is
+     *     not {@code .} or {@code ..}
+     * @param payload the data, which may be empty. The log copies the buffer's remaining bytes and
+     *     does not change its position.
+     * @return the offset of the entry
+     * @throws WalException {@code ILLEGAL_NAME}, {@code ENTRY_TOO_LARGE}, {@code SEALED}, {@code
+     *     FULL}, {@code IO}, {@code STOPPED} or {@code CLOSED} if the entry was not appended;
+     *     {@code NO_TOPIC} if it was not appended because the topic is being deleted; {@code BUSY}
+     *     if it was not appended because the backend has too little heap to buffer it; {@code
+     *     FAILED} if it may have been appended
      */
     public long append(String topic, ByteBuffer payload) {
         Stream stream = appendable(topic, payload.remaining());
@@ -123,11 +145,14 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Appends 1 to 2,000 entries of up to 1 GiB together, all or nothing, also across a crash.
+     * Appends a batch of entries atomically, creating the topic if it does not exist. Even after a
+     * crash, the topic contains either all of the entries or none. Blocks until they are as durable
+     * as the {@link FsyncPolicy} requires.
      *
-     * @return the first one's offset; the others follow densely
-     * @throws WalException as for {@link #append(String, ByteBuffer)}, and BATCH_REFUSED; BUSY with
-     *     nothing appended if {@link Backend#FILE_CHANNEL} has no heap for it
+     * @param payloads 1 to 2,000 payloads, with at most 1 GiB in total
+     * @return the offset of the first entry. The others have consecutive offsets.
+     * @throws WalException {@code BATCH_REFUSED} if the batch is empty or too large, and otherwise
+     *     as for {@link #append(String, ByteBuffer)}
      */
     public long appendBatch(String topic, List<ByteBuffer> payloads) {
         FrameBody.Batch batch = batch(payloads, 0);
@@ -135,16 +160,23 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Appends one entry without waiting for a sync. Its bytes are copied before this returns.
+     * Appends one entry without waiting for a sync, creating the topic if it does not exist. The
+     * payload is copied before this method returns, so you can reuse the buffer. The call can still
+     * block, for example while it creates a file.
      *
-     * <p>The stage completes with the offset once the entry is as durable as the policy promises:
-     * before this returns, on the caller's thread, if nothing is to be waited for; else on a thread
-     * that tells nobody anything else and may be held up, but nobody's sync waits for it. Stages of
-     * one topic complete in the order of their calls. This does not wait for other stages: beyond
-     * {@link WalOptions#inFlightMax} stages that wait, in all topics together, it refuses.
+     * <p>The stage completes once the entry is as durable as the {@link FsyncPolicy} requires. The
+     * stages of one topic complete in the order of their appends. If there is nothing to wait for,
+     * the stage is already complete when this method returns. Otherwise it completes on the log's
+     * callback thread, where a slow callback delays other stages but never a sync.
      *
-     * @throws WalException at once, for what {@link #append(String, ByteBuffer)} refuses, and BUSY
-     *     with nothing appended; FAILED comes through the stage
+     * <p>This method does not wait for earlier stages. Instead, it throws {@code BUSY} if the
+     * append would exceed {@link WalOptions#inFlightMax} or {@link WalOptions#inFlightBytesMax},
+     * which apply to all topics together.
+     *
+     * @return a stage that completes with the offset of the entry, or fails with {@code FAILED} if
+     *     the log fails before the entry is acknowledged
+     * @throws WalException {@code BUSY} if too many appends are in flight, in which case nothing
+     *     was appended, and otherwise as for {@link #append(String, ByteBuffer)}
      */
     public CompletionStage<Long> appendAsync(String topic, ByteBuffer payload) {
         Stream stream = appendable(topic, payload.remaining());
@@ -156,15 +188,24 @@ public final class Wal implements Closeable {
         }
     }
 
-    /** As {@link #appendBatch} and {@link #appendAsync} together. */
+    /**
+     * Appends a batch atomically like {@link #appendBatch}, but without waiting for a sync. The
+     * stage completes with the offset of the first entry, as described for {@link
+     * #appendAsync(String, ByteBuffer)}.
+     */
     public CompletionStage<Long> appendBatchAsync(String topic, List<ByteBuffer> payloads) {
         return appendAsync(topic, batch(payloads, 0));
     }
 
     /**
-     * As {@link #appendBatchAsync(String, List)}, for a copy of another log's entries: they keep
-     * the time at which they were appended there, unless later ones are here already. Entries that
-     * are dated more than a minute in the future do not count as later ones.
+     * Appends a batch like {@link #appendBatchAsync(String, List)}, but with the given timestamp.
+     * Use this to copy entries from another log.
+     *
+     * <p>If the topic's last entry has a later timestamp, the batch gets that timestamp instead,
+     * unless it is more than a minute in the future.
+     *
+     * @param appendedAt the time of the original append, which is stored in milliseconds. If it is
+     *     not after the epoch, the log uses its own clock.
      */
     public CompletionStage<Long> appendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
@@ -172,12 +213,17 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * As {@link #appendBatchAsync(String, List, Instant)} for a thread that must never wait, such
-     * as an event loop: appends only if that is a copy into memory. What is called when the stage
-     * completes must return at once and never wait for this log: the next sync may wait for it.
+     * Appends a batch like {@link #appendBatchAsync(String, List, Instant)}, but only if the log
+     * can do so by copying it into memory. Use this on a thread that must not block, such as an
+     * event loop. This method does not create the topic.
      *
-     * @return empty, with nothing appended, if it would wait for the disk or for another thread
-     * @throws WalException at once, as {@link #appendAsync}; and NO_TOPIC, since it creates none
+     * <p>The stage may complete on the thread that syncs the log, so its callbacks can delay the
+     * next sync. They must return quickly and must never wait for this log.
+     *
+     * @return the stage, or empty if the append would have to wait for the disk or for another
+     *     thread, in which case nothing was appended
+     * @throws WalException {@code NO_TOPIC} if the topic does not exist, and otherwise as for
+     *     {@link #appendBatchAsync(String, List)}
      */
     public Optional<CompletionStage<Long>> tryAppendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
@@ -200,7 +246,7 @@ public final class Wal implements Closeable {
         if (payloadBytes > engine.options().entryBytesMax()) {
             throw new WalException(
                     WalException.Kind.ENTRY_TOO_LARGE,
-                    "expected an entry of up to %d bytes, got %d"
+                    "an entry must be at most %d bytes, got %d"
                             .formatted(engine.options().entryBytesMax(), payloadBytes));
         }
     }
@@ -211,7 +257,7 @@ public final class Wal implements Closeable {
         if (own.length < 1 || own.length > FrameFormat.COUNT_MAX) {
             throw new WalException(
                     WalException.Kind.BATCH_REFUSED,
-                    "expected a batch of 1 to %d entries, got %d"
+                    "a batch must have between 1 and %d entries, got %d"
                             .formatted(FrameFormat.COUNT_MAX, own.length));
         }
         long bytes = 0;
@@ -223,18 +269,20 @@ public final class Wal implements Closeable {
         if (bytes > BATCH_BYTES_MAX) {
             throw new WalException(
                     WalException.Kind.BATCH_REFUSED,
-                    "expected a batch of up to %d bytes, got %d".formatted(BATCH_BYTES_MAX, bytes));
+                    "a batch must be at most %d bytes, got %d".formatted(BATCH_BYTES_MAX, bytes));
         }
         return new FrameBody.Batch(Arrays.asList(own), bytes, timestampMillis);
     }
 
     /**
-     * The next entry of the topic's consuming cursor.
+     * Returns the entry at the topic's consuming cursor, or empty if the cursor is at the end. Each
+     * topic has one consuming cursor, which all callers share. It begins at the start of the topic.
      *
-     * @param checkpoint true moves the cursor behind it, as durable as the policy and {@link
-     *     ReadConsistency} promise, before it is handed out; false only looks
-     * @throws WalException NO_TOPIC, CLOSED; DAMAGED if that entry or the cursor is; FAILED or
-     *     STOPPED if the move cannot be made durable
+     * @param checkpoint {@code true} to move the cursor past the entry, or {@code false} to peek.
+     *     Before the entry is returned, the move is as durable as the {@link FsyncPolicy} and the
+     *     {@link ReadConsistency} require.
+     * @throws WalException {@code DAMAGED} if the entry or the cursor is damaged; {@code FAILED} or
+     *     {@code STOPPED} if the move cannot be made durable
      */
     public Optional<Entry> readNext(String topic, boolean checkpoint) {
         Stream stream = openStream(topic);
@@ -243,8 +291,13 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * As {@link #readNext}, with up to 2,000 entries whose payloads have {@code maxBytes} together,
-     * but at least one if there is one.
+     * Reads like {@link #readNext}, but returns up to 2,000 entries. The list is empty if the
+     * cursor is at the end.
+     *
+     * @param maxBytes the maximum total size of the payloads. The first entry is returned even if
+     *     it is larger.
+     * @param checkpoint {@code true} to move the cursor past the entries, or {@code false} to peek
+     * @throws WalException as for {@link #readNext}
      */
     public List<Entry> readBatch(String topic, int maxBytes, boolean checkpoint) {
         Stream stream = openStream(topic);
@@ -253,25 +306,29 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Entries from an offset on; no cursor moves. None at the end; else at least one, then as many
-     * as {@code maxBytes} of payload hold, up to 2,000.
+     * Returns up to 2,000 entries starting at an offset, without moving any cursor. The list is
+     * empty if the offset has not been written yet.
      *
-     * @throws WalException NO_TOPIC, CLOSED; OUT_OF_RANGE before the start; DAMAGED if the first
-     *     one is
+     * @param maxBytes the maximum total size of the payloads. The first entry is returned even if
+     *     it is larger.
+     * @throws WalException {@code OUT_OF_RANGE} if the offset is before the start of the topic;
+     *     {@code DAMAGED} if the first entry is damaged; {@code IO} if the disk cannot be read
      */
     public List<Entry> readAt(String topic, long offset, int maxBytes) {
         return StreamReader.read(openStream(topic), offset, maxBytes, StreamReader.ENTRIES_MAX);
     }
 
     /**
-     * Shows entries from an offset on to a visitor, in a reused buffer, without an object for each.
-     * Ends at the entries that were there at the call, or when the visitor says so; no cursor
-     * moves. {@link #commit} keeps a place.
+     * Passes the entries starting at an offset to a visitor, on the calling thread. It reuses one
+     * buffer instead of allocating an object for each entry. No cursor moves; call {@link #commit}
+     * to store your progress.
      *
-     * @return the offset to go on at: the one after the last entry that was visited. Ends early
-     *     before a damaged entry, which the next call then reports
-     * @throws WalException NO_TOPIC, CLOSED; OUT_OF_RANGE before the start; DAMAGED if the first
-     *     one is. What the visitor throws comes through
+     * <p>The visit ends after the last entry that existed when it began, or when the visitor
+     * returns {@code false}. It also stops before a damaged entry, which the next call reports. An
+     * exception from the visitor propagates to the caller.
+     *
+     * @return the offset at which to resume, which follows the last visited entry
+     * @throws WalException as for {@link #readAt}
      */
     public long visit(String topic, long offset, EntryVisitor visitor) {
         Stream stream = openStream(topic);
@@ -279,88 +336,105 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Consumes up to {@code maxEntries} entries: as {@link #visit} from the topic's consuming
-     * cursor, which then stands behind the last entry that was visited.
+     * Passes up to {@code maxEntries} entries from the topic's consuming cursor to a visitor, like
+     * {@link #visit}, and leaves the cursor after the last visited entry.
      *
-     * <p>Under {@link ReadConsistency#atMostOnce} the cursor moves first, so a crash or an
-     * exception of the visitor skips the rest of these entries. Under {@code atLeastOnce} it moves
-     * afterwards, and they all come again. Other consumers of the topic wait meanwhile; the visitor
-     * must not consume or delete the topic, or close the log.
+     * <p>Under {@link ReadConsistency#atMostOnce}, the cursor moves before the visit, so a crash or
+     * an exception from the visitor skips the rest of these entries. Under {@link
+     * ReadConsistency#atLeastOnce}, it moves after the visit, so all of them are redelivered in
+     * that case. An exception from the visitor propagates to the caller.
      *
-     * @return how many entries were visited; 0 at the end
-     * @throws WalException as {@link #readNext}. What the visitor throws comes through
+     * <p>Other consumers of the topic wait during the visit. The visitor must not consume from the
+     * topic, delete it, or close the log.
+     *
+     * @return the number of entries visited, or 0 if the cursor is at the end
+     * @throws IllegalArgumentException if {@code maxEntries} is less than 1
+     * @throws WalException as for {@link #readNext}
      */
     public int visitNext(String topic, int maxEntries, EntryVisitor visitor) {
         Stream stream = openStream(topic);
         if (maxEntries < 1) {
-            throw new IllegalArgumentException("expected maxEntries: 1 or more, got " + maxEntries);
+            throw new IllegalArgumentException("maxEntries must be at least 1, got " + maxEntries);
         }
         Objects.requireNonNull(visitor, "visitor");
         return cursors.cursor(stream, StreamCursors.CONSUMING).visit(maxEntries, visitor);
     }
 
     /**
-     * As {@link #readAt}, without dividing what was appended together: it ends where a batch ends,
-     * and the first batch is read to its end whatever its size.
+     * Reads like {@link #readAt}, but always stops at the end of an appended batch. The batch that
+     * contains the offset is read to its end, even if that exceeds {@code maxBytes}.
+     *
+     * @throws WalException as for {@link #readAt}
      */
     public List<Entry> readBatchesAt(String topic, long offset, int maxBytes) {
         return StreamReader.readBatches(openStream(topic), offset, maxBytes);
     }
 
     /**
-     * Moves a named cursor forward; a place that it has passed already changes nothing. The empty
-     * name is the consuming cursor. Durable by the policy when this returns.
+     * Moves a named cursor forward, creating it if it does not exist. A cursor that is already past
+     * the offset stays where it is. When this method returns, the cursor is as durable as the
+     * {@link FsyncPolicy} requires.
      *
-     * @throws WalException NO_TOPIC, ILLEGAL_NAME, OUT_OF_RANGE, CLOSED, STOPPED; FAILED if it may
-     *     have moved
+     * @param cursor the cursor name, which follows the rules for topic names, or an empty string
+     *     for the consuming cursor
+     * @param nextOffset the offset of the next entry to read, from {@link #startOffset} to {@link
+     *     #endOffset} inclusive
+     * @throws WalException {@code NO_TOPIC}, {@code ILLEGAL_NAME}, {@code OUT_OF_RANGE}, {@code
+     *     DAMAGED}, {@code FULL}, {@code STOPPED} or {@code CLOSED} if the cursor did not move;
+     *     {@code FAILED} if it may have moved
      */
     public void commit(String topic, String cursor, long nextOffset) {
         cursors.commit(openStream(topic), cursor, nextOffset);
     }
 
     /**
-     * Moves a named cursor anywhere, back too, and mends one that is damaged; otherwise as {@link
-     * #commit}.
+     * Moves a named cursor like {@link #commit}, but can also move it backward. Seeking repairs a
+     * damaged cursor.
      */
     public void seek(String topic, String cursor, long offset) {
         cursors.seek(openStream(topic), cursor, offset);
     }
 
     /**
-     * Next offset of a named cursor; empty if it never moved.
+     * Returns the offset of the next entry that a named cursor will read, or empty if the cursor
+     * has never been stored. The result is never before the start of the topic.
      *
-     * @throws WalException NO_TOPIC, ILLEGAL_NAME, CLOSED; DAMAGED if its value is lost
+     * @throws WalException {@code DAMAGED} if the cursor's stored value is damaged
      */
     public OptionalLong cursor(String topic, String cursor) {
         return cursors.position(openStream(topic), cursor);
     }
 
     /**
-     * The cursors that were ever moved, by name.
+     * Returns a snapshot of the topic's stored cursors, as a map from name to next offset. The
+     * consuming cursor has an empty name.
      *
-     * @throws WalException NO_TOPIC, CLOSED; DAMAGED if the value of any is lost
+     * @throws WalException {@code DAMAGED} if the stored value of any cursor is damaged
      */
     public Map<String, Long> cursors(String topic) {
         return cursors.positions(openStream(topic));
     }
 
     /**
-     * The first entry that was appended at or after a time, as the log's clock told it; empty if
-     * there is none yet. Entries that are damaged have no time: the search goes past them. An entry
-     * that a wrong clock dated in the future counts as no younger than the entries after it.
+     * Returns the offset of the first entry whose timestamp is at or after the given time, or empty
+     * if there is none yet.
      *
-     * @throws WalException NO_TOPIC, CLOSED; IO if the disk cannot be read
+     * <p>The search skips damaged entries. If a wrong clock dated an entry in the future, the
+     * search treats it as no newer than the entries that follow it.
+     *
+     * @throws WalException {@code IO} if the disk cannot be read
      */
     public OptionalLong offsetAtTime(String topic, Instant time) {
         return TimestampSearch.offsetAt(openStream(topic), time);
     }
 
     /**
-     * Makes a topic if there is none. Durable when this returns under {@code each()}, under the
-     * other policies as an append would be.
+     * Creates a topic if it does not exist. Under {@link FsyncPolicy#each()}, the topic is durable
+     * when this method returns. Under the other policies, it becomes durable with the next sync.
      *
-     * @throws WalException ILLEGAL_NAME, FULL, STOPPED or CLOSED with nothing made; NO_TOPIC if it
-     *     is deleted meanwhile; FAILED if it may have been made
+     * @throws WalException {@code ILLEGAL_NAME}, {@code FULL}, {@code STOPPED} or {@code CLOSED} if
+     *     the topic was not created; {@code NO_TOPIC} if it is being deleted; {@code FAILED} if it
+     *     may have been created
      */
     public void create(String topic) {
         Stream stream = engine.streamOrNew(topic);
@@ -374,30 +448,23 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Whether there is a topic of that name at this moment; of a name that none may have, false.
-     *
-     * @throws WalException CLOSED
+     * Returns whether a topic exists. For an invalid name, it returns {@code false} instead of
+     * throwing.
      */
     public boolean exists(String topic) {
         engine.health().requireOpen();
         return engine.find(topic) != null;
     }
 
-    /**
-     * The names at this moment, as a copy.
-     *
-     * @throws WalException CLOSED
-     */
+    /** Returns an unmodifiable snapshot of the topic names. */
     public SortedSet<String> topics() {
         engine.health().requireOpen();
         return Collections.unmodifiableSortedSet(new TreeSet<>(engine.streams().keySet()));
     }
 
     /**
-     * How many entries the topic holds: from its start to its end. While somebody truncates, some
-     * that were just given up may count.
-     *
-     * @throws WalException NO_TOPIC, CLOSED
+     * Returns the number of entries between the start and the end of a topic. During a concurrent
+     * truncation, the count may include entries that have just been removed.
      */
     public long entryCount(String topic) {
         Stream stream = openStream(topic);
@@ -406,77 +473,85 @@ public final class Wal implements Closeable {
         return stream.visibleEnd() - start;
     }
 
-    /** Offset of the first entry that was not given up. */
+    /**
+     * Returns the offset of the first entry that has not been removed by truncation or retention.
+     * It equals {@link #endOffset} if the topic is empty.
+     */
     public long startOffset(String topic) {
         return openStream(topic).startOffset();
     }
 
-    /** Offset after the last entry that readers may see. */
+    /**
+     * Returns the offset after the last entry that readers can see. An entry becomes visible once
+     * it is as durable as the {@link FsyncPolicy} requires.
+     */
     public long endOffset(String topic) {
         return openStream(topic).visibleEnd();
     }
 
     /**
-     * Bytes that the topic's entries take in its files, headers included. While somebody appends,
-     * the last ones may not count yet.
-     *
-     * @throws WalException NO_TOPIC, CLOSED
+     * Returns the number of bytes that a topic's entries occupy in its files, including headers.
+     * The result may not include concurrent appends.
      */
     public long usedBytes(String topic) {
         return openStream(topic).chain().usedBytes();
     }
 
     /**
-     * Freezes a topic: it takes no more entries, ever. Durable when this returns, with everything
-     * in it, under every policy. Again: the same answer. Appends that race with it are in, or are
-     * refused as SEALED; waits for a sync on the engine's threads.
+     * Seals a topic, so that it permanently refuses appends. Under every {@link FsyncPolicy}, this
+     * method blocks until the seal and all of the topic's entries are durable. It is idempotent.
      *
-     * @return the exact end offset
-     * @throws WalException NO_TOPIC, CLOSED; FULL, IO or STOPPED with nothing sealed; FAILED if it
-     *     may be sealed
+     * <p>A concurrent append is either included before the end offset or fails with {@code SEALED}.
+     *
+     * @return the final end offset of the topic
+     * @throws WalException {@code NO_TOPIC}, {@code FULL}, {@code IO}, {@code STOPPED} or {@code
+     *     CLOSED} if the topic was not sealed; {@code FAILED} if it may have been sealed
      */
     public long seal(String topic) {
         return life.seal(openStream(topic));
     }
 
-    /**
-     * Whether a seal of the topic is durable.
-     *
-     * @throws WalException NO_TOPIC, CLOSED
-     */
+    /** Returns whether a topic is sealed and the seal is durable. */
     public boolean isSealed(String topic) {
         return openStream(topic).isSealRecorded();
     }
 
     /**
-     * Removes a topic, its entries and its cursors; durable when this returns, under every policy.
-     * Works on a full disk, and frees the space before it returns. Appends and reads that race with
-     * it are refused as NO_TOPIC.
+     * Deletes a topic with its entries and cursors. Under every {@link FsyncPolicy}, the deletion
+     * is durable when this method returns. It works on a full disk, and frees the space before it
+     * returns.
      *
-     * @throws WalException NO_TOPIC, CLOSED; IO or STOPPED with nothing removed; FAILED if it may
-     *     be
+     * <p>Appends and reads fail with {@code NO_TOPIC} during the deletion. A later append creates a
+     * new topic with the same name.
+     *
+     * @throws WalException {@code NO_TOPIC}, {@code IO}, {@code STOPPED} or {@code CLOSED} if
+     *     nothing was deleted; {@code FAILED} if the topic may have been deleted
      */
     public void delete(String topic) {
         life.delete(openStream(topic));
     }
 
     /**
-     * Gives up the entries before an offset, up to the end; durable when this returns, under every
-     * policy. An offset that was given up already changes nothing. Disk space comes back in whole
-     * files.
+     * Removes the entries before an offset. The remaining entries keep their offsets. Under every
+     * {@link FsyncPolicy}, the truncation is durable when this method returns. Disk space is freed
+     * only for files that have no entries left.
      *
-     * @throws WalException OUT_OF_RANGE behind the end, NO_TOPIC, CLOSED; IO or STOPPED with
-     *     nothing given up; FAILED if they may be
+     * @param offset the new start of the topic, at most {@link #endOffset}. If it is not after the
+     *     current start, nothing changes.
+     * @throws WalException {@code NO_TOPIC}, {@code OUT_OF_RANGE}, {@code IO}, {@code STOPPED} or
+     *     {@code CLOSED} if nothing was removed; {@code FAILED} if the entries may have been
+     *     removed
      */
     public void truncateBefore(String topic, long offset) {
         life.truncateBefore(openStream(topic), offset);
     }
 
     /**
-     * Everything that was acknowledged before is durable when this returns: entries and cursors of
-     * all topics. Waits for the engine's threads.
+     * Blocks until all previously acknowledged appends and stored cursor moves are durable, in all
+     * topics.
      *
-     * @throws WalException CLOSED, STOPPED; FAILED if a force fails, which is the end of this log
+     * @throws WalException {@code FAILED} if the sync fails, which stops the log until it is
+     *     reopened; {@code STOPPED} if the log has already failed
      */
     public void sync() {
         engine.whileOpen(
@@ -486,12 +561,12 @@ public final class Wal implements Closeable {
                 });
     }
 
-    /** What opening found; also after closing. */
+    /** Returns what recovery found when the log was opened. This also works on a closed log. */
     public RecoveryReport recovery() {
         return engine.recovery();
     }
 
-    /** Counters since opening; also after closing. */
+    /** Returns a snapshot of the log's counters. This also works on a closed log. */
     public WalStats stats() {
         return engine.stats();
     }
@@ -502,12 +577,14 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Makes everything durable, whatever the policy, and lets go of files, threads and the lock.
-     * Entries that were read stay valid. Calls under way end or are refused as CLOSED. Again:
-     * nothing.
+     * Makes all entries and cursors durable, regardless of the {@link FsyncPolicy}, and releases
+     * the log's files, threads and directory lock. Calls in progress either finish or fail with
+     * {@code CLOSED}. Any {@link Entry} that you have read stays valid. Closing the log again has
+     * no effect.
      *
-     * @throws WalException FAILED or IO if it cannot make everything durable, or the log had failed
-     *     and nobody was told; files, threads and the lock are let go of all the same
+     * @throws WalException {@code FAILED} or {@code IO} if the data could not be made durable, or
+     *     if the log had an earlier failure that no caller has seen. The files, threads and lock
+     *     are still released.
      */
     @Override
     public void close() {

@@ -3,59 +3,64 @@ package io.walrus.wal;
 import java.nio.file.Path;
 
 /**
- * Why the log refused or failed. The message says what was expected, what was found and where;
- * {@link #kind()} is for code, and answers the two questions that every failure owes: may I retry,
- * and may it have happened?
+ * Thrown when the log refuses an operation or fails. Use {@link #kind()} to handle specific
+ * failures, {@link #mayRetry()} to decide whether to retry, and {@link #mayHaveHappened()} to find
+ * out whether the operation may have taken effect. The message is meant for people, and its wording
+ * can change in any release.
  */
 public final class WalException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** What kind of failure. */
+    /** The kind of failure. */
     public enum Kind {
-        /** The log was closed. */
+        /** The log is closed. */
         CLOSED(false, false),
-        /** A topic or cursor name breaks the rule. */
+        /** A topic name, cursor name or namespace is invalid. */
         ILLEGAL_NAME(false, false),
-        /** No such topic. */
+        /** The topic does not exist, or is being deleted. */
         NO_TOPIC(false, false),
-        /** An entry is over the limit. */
+        /** An entry is larger than {@link WalOptions#entryBytesMax}. */
         ENTRY_TOO_LARGE(false, false),
-        /** A batch is empty, or over the limit of entries or bytes. */
+        /** A batch is empty, has more than 2,000 entries, or is larger than 1 GiB. */
         BATCH_REFUSED(false, false),
-        /** The topic is sealed: it takes no more entries. */
+        /** The topic is sealed and no longer accepts appends. */
         SEALED(false, false),
-        /** An offset outside of what the topic holds. */
+        /** An offset is before the start or after the end of the topic. */
         OUT_OF_RANGE(false, false),
         /**
-         * No space on the disk; nothing was written. It works again by itself when there is space.
+         * The disk is full, and nothing was written. You can retry as soon as there is space,
+         * without reopening the log.
          */
         FULL(true, false),
         /**
-         * Too many asynchronous appends in flight, or no memory for a large one; nothing was
-         * written. Works when there is room again.
+         * Too many asynchronous appends are in flight, or there is not enough heap for a large
+         * append. Nothing was written, and you can retry later.
          */
         BUSY(true, false),
         /**
-         * A sync or write failed; whatever waited for it may or may not be on disk. Final until
-         * reopened.
+         * A write or sync failed, so the operation may or may not be on disk. The log refuses all
+         * further changes until you reopen it.
          */
         FAILED(false, true),
         /**
-         * An earlier failure stopped this log, or damage stopped this topic; nothing of this append
-         * was written.
+         * An earlier failure stopped the log, or damage stopped appends to this topic. Nothing was
+         * written.
          */
         STOPPED(false, false),
-        /** Stored bytes do not match their checksum. */
+        /** Stored data is missing or does not match its checksum. */
         DAMAGED(false, false),
-        /** Another log, in this or another process, has the directory open. */
+        /**
+         * Another log, in this process or another one, has the directory open. You can retry once
+         * it is closed.
+         */
         LOCKED(true, false),
-        /** The directory was written by a newer version; it was left untouched. */
+        /** A newer version of Walrus wrote the directory. Nothing was changed. */
         NEWER_VERSION(false, false),
-        /** The directory holds files that are not a log's; it was left untouched. */
+        /** The directory contains files that do not belong to a log. Nothing was changed. */
         FOREIGN(false, false),
         /**
-         * The file system refused or failed outside of an append; nothing acknowledged is affected.
+         * A file system operation failed without affecting any acknowledged data. You can retry.
          */
         IO(true, false);
 
@@ -72,14 +77,23 @@ public final class WalException extends RuntimeException {
     private final transient Path file;
     private final long position;
 
+    /** Creates an exception without a cause or a file. */
     public WalException(Kind kind, String message) {
         this(kind, message, null, -1, null);
     }
 
+    /** Creates an exception with a cause. */
     public WalException(Kind kind, String message, Throwable cause) {
         this(kind, message, null, -1, cause);
     }
 
+    /**
+     * Creates an exception about a position in a file, and appends both to the message.
+     *
+     * @param file the affected file, or {@code null} if there is none
+     * @param position the byte position in that file, or -1 if there is no file
+     * @param cause the cause, or {@code null} if there is none
+     */
     public WalException(Kind kind, String message, Path file, long position, Throwable cause) {
         super(file == null ? message : message + " (" + file + " at byte " + position + ")", cause);
         this.kind = kind;
@@ -87,26 +101,36 @@ public final class WalException extends RuntimeException {
         this.position = position;
     }
 
+    /** Returns the kind of failure. */
     public Kind kind() {
         return kind;
     }
 
-    /** The cause may pass, and the same call again is neither a duplicate nor pointless. */
+    /**
+     * Returns whether the failure may be temporary and the same call can be repeated without
+     * creating a duplicate. This is true for {@link Kind#FULL}, {@link Kind#BUSY}, {@link
+     * Kind#LOCKED} and {@link Kind#IO}.
+     */
     public boolean mayRetry() {
         return kind.mayRetry;
     }
 
-    /** What was asked for may be in the log. */
+    /**
+     * Returns whether the operation may have taken effect despite this exception. This is true only
+     * for {@link Kind#FAILED}.
+     */
     public boolean mayHaveHappened() {
         return kind.mayHaveHappened;
     }
 
-    /** The file concerned, or null. */
+    /** Returns the affected file, or {@code null} if the exception does not name one. */
     public Path file() {
         return file;
     }
 
-    /** The byte in that file, or -1. */
+    /**
+     * Returns the byte position in {@link #file()}, or -1 if the exception does not name a file.
+     */
     public long position() {
         return position;
     }

@@ -3,32 +3,51 @@ package io.walrus.wal;
 import java.nio.file.Path;
 
 /**
- * Hooks for metrics. Called on the thread that did the work, engine threads among them: return at
- * once, never call back into the log, and never throw: one that throws fails the log for good.
+ * Receives events from a log, typically to update metrics. Every method does nothing by default.
+ *
+ * <p>The log calls the observer on the thread that did the work, which can be one of its own
+ * threads, so implementations must be thread-safe. They must return quickly and must not call the
+ * log. They must not throw either, because an exception can stop the log until it is reopened.
  */
 public interface WalObserver {
 
-    /** Hears nothing. */
+    /** An observer that ignores all events. */
     WalObserver NONE = new WalObserver() {};
 
-    /** Entries were acknowledged. */
+    /**
+     * Called when an append or a batch is acknowledged.
+     *
+     * @param entries the number of entries
+     * @param bytes the total size of their payloads
+     */
     default void appended(String topic, int entries, long bytes) {}
 
-    /** A file was forced. */
+    /**
+     * Called after a file has been synced.
+     *
+     * @param nanos the duration of the sync, in nanoseconds
+     */
     default void synced(long nanos) {}
 
-    /** A sync failed; the log is failed for good. */
+    /**
+     * Called once, when a failure such as a failed write or sync stops the log. The log refuses all
+     * further changes until it is reopened.
+     */
     default void failed(Throwable cause) {}
 
-    /** An append was refused for lack of space. */
+    /** Called when an append is refused because the disk is full. */
     default void full(String topic) {}
 
     /**
-     * A file or directory that nothing needs could not be removed, and the next opening tries
-     * again; or an idle file was closed and the disk complained.
+     * Called when the log cannot delete or shrink a file or directory that it no longer needs, or
+     * cannot close an idle file. A failed deletion is retried the next time the log is opened.
      */
     default void leftBehind(Path path, Throwable cause) {}
 
-    /** A stream was sealed at that end. */
+    /**
+     * Called when a topic has been sealed and the seal is durable.
+     *
+     * @param endOffset the final end offset of the topic
+     */
     default void sealed(String topic, long endOffset) {}
 }

@@ -9,40 +9,47 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Settings of a log, immutable; each method gives changed ones.
+ * The settings of a log. Start with {@link #in(Path)}, which has the defaults. Instances are
+ * immutable, so each method that changes a setting returns a new instance. A value that is out of
+ * range causes an {@link IllegalArgumentException}.
  *
- * @param dir the log's directory; created if it is missing
- * @param namespace an isolated sub-directory, or empty for none
- * @param fsync what an append promises; default {@code every(200 ms)}
- * @param reads what a consuming read promises; default {@code atMostOnce()}
- * @param backend how files are written and read; default {@code AUTO}
- * @param fileBytes size of a full-grown file of a stream; a stream's first files are smaller.
- *     Default 64 MiB
- * @param entryBytesMax largest entry; default 64 MiB
- * @param topicNameLengthMax longest topic name, 1 to 200; default 128
- * @param retention what is kept of a topic that has none of its own; default everything
- * @param retentionByTopic what is kept of certain topics
- * @param inFlightMax asynchronous appends that may wait at once, in the whole log; one more is
- *     refused as BUSY. Default 262,144
- * @param inFlightBytesMax bytes of their frames together, headers included; one alone may be
- *     larger. Default 256 MiB
- * @param openFilesMax stream files that are kept open; near it those that were not used for longest
- *     are closed, and opened again at their next use. A file with bytes that no sync has covered
- *     stays open unless it is mapped, and a sync is asked for; far above the limit, appends wait
- *     for it. Default 4,096
- * @param spin the longest that a thread under {@code each()} stays awake while its append is
- *     synced, giving way to every other; it does so only where few threads append and a sync takes
- *     no more than half of it, because waking them would take as long as the sync. Where many
- *     append, each gives way twice and then sleeps. Zero: they sleep at once, which spares CPU and
- *     costs throughput. Default 600 µs, at most 10 ms
- * @param reservedBytes disk space that is kept for when the disk is full: for cursors, and for the
- *     topics of {@code reservedFor}. 0 to 1 GiB, default 0
- * @param reservedFor start of the names of topics that may use it too, whose files stay small;
- *     empty for none, the default
- * @param observer hears of everything; default nobody
- * @param clock source of the entries' timestamps and of retention by age; default the system's. A
- *     jump of the system clock cannot make entries expire until it has lasted ten minutes. Any
- *     other clock is trusted at once
+ * @param dir the log directory, which is created if it does not exist
+ * @param namespace the name of a subdirectory of {@code dir} that holds an independent log. The
+ *     default is an empty string, which uses {@code dir} itself.
+ * @param fsync when appends become durable. The default is {@link FsyncPolicy#every} with 200 ms.
+ * @param reads when a consuming read stores its cursor. The default is {@link
+ *     ReadConsistency#atMostOnce()}.
+ * @param backend how files are read and written. The default is {@link Backend#AUTO}.
+ * @param fileBytes the full size of a topic file, from 64 KiB to 1 GiB. The first files of a topic
+ *     are smaller. The default is 64 MiB.
+ * @param entryBytesMax the maximum size of a payload, from 1 byte to 1 GiB. The default is 64 MiB.
+ * @param topicNameLengthMax the maximum length of a topic or cursor name, from 1 to 200 characters.
+ *     The default is 128.
+ * @param retention the retention of topics that have none of their own. The default is {@link
+ *     Retention#FOREVER}.
+ * @param retentionByTopic the retention of individual topics, by name. It is empty by default.
+ * @param inFlightMax the maximum number of asynchronous appends in flight, across all topics.
+ *     Further appends fail with {@code BUSY}. The default is 262,144.
+ * @param inFlightBytesMax the maximum total size of those appends in bytes, including headers. An
+ *     append may be larger if no other is in flight. The default is 256 MiB.
+ * @param openFilesMax the number of topic files to keep open, at least 16. Near this limit, the log
+ *     closes the least recently used files, and reopens them when needed. An unmapped file with
+ *     unsynced data stays open until the log has synced it, and appends wait for that sync if the
+ *     limit is exceeded by half. The default is 4,096.
+ * @param spin the maximum time that a thread spins while it waits for a sync under {@link
+ *     FsyncPolicy#each()}, from 0 to 10 ms. Spinning saves a wake-up, which can take as long as a
+ *     fast sync. Threads spin only if few of them are appending and a sync takes at most half of
+ *     this time, and they yield to any other thread. If many are appending, each yields twice and
+ *     then sleeps. With zero, threads sleep immediately, which saves CPU time but lowers
+ *     throughput. The default is 600 µs.
+ * @param reservedBytes the disk space to reserve so that cursors and the topics selected by {@code
+ *     reservedFor} keep working on a full disk, from 0 to 1 GiB. The default is 0.
+ * @param reservedFor the name prefix of the topics that may use the reserve. The log keeps their
+ *     files small. The default is an empty string, which selects no topics.
+ * @param observer receives the log's events. The default is {@link WalObserver#NONE}.
+ * @param clock the clock for entry timestamps and for retention by age. The default is the system
+ *     clock, whose jumps cannot expire entries until they have lasted ten minutes. Any other clock
+ *     is trusted immediately.
  */
 public record WalOptions(
         Path dir,
@@ -64,17 +71,34 @@ public record WalOptions(
         WalObserver observer,
         Clock clock) {
 
+    /** The default of {@link #fileBytes()}: 64 MiB. */
     public static final long FILE_BYTES_DEFAULT = 64L << 20;
+
+    /** The default of {@link #entryBytesMax()}: 64 MiB. */
     public static final int ENTRY_BYTES_MAX_DEFAULT = 64 << 20;
+
+    /** The default of {@link #topicNameLengthMax()}: 128 characters. */
     public static final int TOPIC_NAME_LENGTH_MAX_DEFAULT = 128;
 
+    /** The default of {@link #inFlightMax()}: 262,144 appends. */
     public static final int IN_FLIGHT_MAX_DEFAULT = 1 << 18;
+
+    /** The default of {@link #inFlightBytesMax()}: 256 MiB. */
     public static final long IN_FLIGHT_BYTES_MAX_DEFAULT = 256L << 20;
+
+    /** The default of {@link #openFilesMax()}: 4,096 files. */
     public static final int OPEN_FILES_MAX_DEFAULT = 4096;
+
+    /** The default of {@link #spin()}: 600 µs. */
     public static final Duration SPIN_DEFAULT = Duration.ofNanos(600_000);
 
     private static final Duration SPIN_MAX = Duration.ofMillis(10);
 
+    /**
+     * Creates options from all settings. {@link #in(Path)} is usually more convenient.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public WalOptions {
         Objects.requireNonNull(dir, "dir");
         Objects.requireNonNull(namespace, "namespace");
@@ -89,29 +113,29 @@ public record WalOptions(
         retentionByTopic = Map.copyOf(retentionByTopic);
         require(
                 64 << 10 <= fileBytes && fileBytes <= 1 << 30,
-                "fileBytes: 64 KiB to 1 GiB",
+                "fileBytes must be between 64 KiB and 1 GiB",
                 fileBytes);
         require(
                 1 <= entryBytesMax && entryBytesMax <= 1 << 30,
-                "entryBytesMax: 1 B to 1 GiB",
+                "entryBytesMax must be between 1 byte and 1 GiB",
                 entryBytesMax);
         require(
                 1 <= topicNameLengthMax && topicNameLengthMax <= 200,
-                "topicNameLengthMax: 1 to 200",
+                "topicNameLengthMax must be between 1 and 200",
                 topicNameLengthMax);
-        require(1 <= inFlightMax, "inFlightMax: 1 or more", inFlightMax);
-        require(1 <= inFlightBytesMax, "inFlightBytesMax: 1 B or more", inFlightBytesMax);
-        require(16 <= openFilesMax, "openFilesMax: 16 or more", openFilesMax);
+        require(1 <= inFlightMax, "inFlightMax must be at least 1", inFlightMax);
+        require(1 <= inFlightBytesMax, "inFlightBytesMax must be at least 1", inFlightBytesMax);
+        require(16 <= openFilesMax, "openFilesMax must be at least 16", openFilesMax);
         require(
                 0 <= reservedBytes && reservedBytes <= 1 << 30,
-                "reservedBytes: 0 to 1 GiB",
+                "reservedBytes must be between 0 and 1 GiB",
                 reservedBytes);
         if (spin.isNegative() || spin.compareTo(SPIN_MAX) > 0) {
-            throw new IllegalArgumentException("expected spin: 0 to 10 ms, got " + spin);
+            throw new IllegalArgumentException("spin must be between 0 and 10 ms, got " + spin);
         }
     }
 
-    /** Without a reserve. */
+    /** Creates options that do not reserve any disk space. */
     public WalOptions(
             Path dir,
             String namespace,
@@ -150,13 +174,13 @@ public record WalOptions(
                 clock);
     }
 
-    private static void require(boolean ok, String expected, long found) {
+    private static void require(boolean ok, String rule, long found) {
         if (!ok) {
-            throw new IllegalArgumentException("expected " + expected + ", got " + found);
+            throw new IllegalArgumentException(rule + ", got " + found);
         }
     }
 
-    /** The defaults, in a directory. */
+    /** Returns the default options for a log in the given directory. */
     public static WalOptions in(Path dir) {
         return new WalOptions(
                 dir,
@@ -177,49 +201,68 @@ public record WalOptions(
                 Clock.systemUTC());
     }
 
-    /** The directory of the files: {@code dir}, or the namespace's part of it. */
+    /**
+     * Returns the directory that holds the log's files: the namespace's subdirectory, or {@link
+     * #dir()} if there is no namespace.
+     */
     public Path directory() {
         return namespace.isEmpty() ? dir : dir.resolve(namespace);
     }
 
-    /** What is kept of a topic. */
+    /** Returns the retention that applies to a topic: its own, or else {@link #retention()}. */
     public Retention retentionOf(String topic) {
         return retentionByTopic.getOrDefault(topic, retention);
     }
 
+    /**
+     * Returns a copy that keeps the log in the given subdirectory of {@link #dir()}. The name
+     * follows the rules for topic names, and {@link Wal#open(WalOptions)} checks it.
+     */
     public WalOptions namespace(String value) {
         return with(draft -> draft.namespace = value);
     }
 
+    /** Returns a copy with the given fsync policy. */
     public WalOptions fsync(FsyncPolicy value) {
         return with(draft -> draft.fsync = value);
     }
 
+    /** Returns a copy with the given consistency for consuming reads. */
     public WalOptions reads(ReadConsistency value) {
         return with(draft -> draft.reads = value);
     }
 
+    /** Returns a copy with the given storage backend. */
     public WalOptions backend(Backend value) {
         return with(draft -> draft.backend = value);
     }
 
+    /** Returns a copy with the given full size of a topic file, from 64 KiB to 1 GiB. */
     public WalOptions fileBytes(long value) {
         return with(draft -> draft.fileBytes = value);
     }
 
+    /** Returns a copy with the given maximum payload size, from 1 byte to 1 GiB. */
     public WalOptions entryBytesMax(int value) {
         return with(draft -> draft.entryBytesMax = value);
     }
 
+    /** Returns a copy with the given maximum length of topic and cursor names, from 1 to 200. */
     public WalOptions topicNameLengthMax(int value) {
         return with(draft -> draft.topicNameLengthMax = value);
     }
 
+    /** Returns a copy with the given retention for all topics that have none of their own. */
     public WalOptions retention(Retention value) {
         return with(draft -> draft.retention = value);
     }
 
-    /** Limits what waits of asynchronous appends, in number and in bytes. */
+    /**
+     * Returns a copy with the given limits on asynchronous appends in flight.
+     *
+     * @param appendsMax the maximum number of appends, at least 1
+     * @param bytesMax their maximum total size in bytes, at least 1
+     */
     public WalOptions inFlight(int appendsMax, long bytesMax) {
         return with(
                 draft -> {
@@ -228,19 +271,26 @@ public record WalOptions(
                 });
     }
 
-    /** Limits how many stream files are kept open. */
+    /** Returns a copy with the given limit on open topic files, which must be at least 16. */
     public WalOptions openFilesMax(int value) {
         return with(draft -> draft.openFilesMax = value);
     }
 
-    /** Limits how long a waiting thread stays awake; zero: not at all. */
+    /**
+     * Returns a copy with the given maximum time that a thread spins while it waits for a sync, up
+     * to 10 ms. Zero disables spinning.
+     */
     public WalOptions spin(Duration value) {
         return with(draft -> draft.spin = value);
     }
 
     /**
-     * Keeps disk space for when the disk is full: for cursors, and for topics whose names start
-     * with {@code topicPrefix}.
+     * Returns a copy that reserves disk space, so that cursors and selected topics keep working
+     * when the disk is full.
+     *
+     * @param bytes the size of the reserve, from 0 to 1 GiB
+     * @param topicPrefix the name prefix of the topics that may use the reserve, or an empty string
+     *     for none
      */
     public WalOptions reserve(long bytes, String topicPrefix) {
         return with(
@@ -250,15 +300,19 @@ public record WalOptions(
                 });
     }
 
+    /** Returns a copy that reports events to the given observer. */
     public WalOptions observer(WalObserver value) {
         return with(draft -> draft.observer = value);
     }
 
+    /** Returns a copy that uses the given clock for timestamps and for retention by age. */
     public WalOptions clock(Clock value) {
         return with(draft -> draft.clock = value);
     }
 
-    /** What is kept of one topic, whatever is kept of the others. */
+    /**
+     * Returns a copy with the given retention for one topic, which overrides {@link #retention()}.
+     */
     public WalOptions retention(String topic, Retention value) {
         Map<String, Retention> all = new HashMap<>(retentionByTopic);
         all.put(Objects.requireNonNull(topic, "topic"), Objects.requireNonNull(value, "retention"));

@@ -1,10 +1,12 @@
 /**
- * The log engine: append, atomic batches, peeking and consuming reads, named cursors, and a choice
- * of durability.
+ * An embedded, crash-safe log with atomic batches, durable cursors and configurable durability.
  *
- * <p>{@link io.walrus.wal.Wal} is the entry point; the other types are its options, values and
- * failures. Callers may use any thread. Appends write on the caller's thread or wait for the
- * engine's committer; syncs run on the engine's own threads. Never: opens a file outside of {@code
- * io.walrus.wal.disk}, keeps static state, or reads the environment.
+ * <p>{@link io.walrus.wal.Wal} is the entry point. Configure it with {@link
+ * io.walrus.wal.WalOptions}, and choose what a power cut can lose with {@link
+ * io.walrus.wal.FsyncPolicy}. The log reports failures as {@link io.walrus.wal.WalException}.
+ *
+ * <p>You can call a log from any thread. An append writes on the calling thread, and syncs run on
+ * the log's own threads. Most methods can block on the disk, so an event loop should append with
+ * {@link io.walrus.wal.Wal#tryAppendBatchAsync}.
  */
 package io.walrus.wal;

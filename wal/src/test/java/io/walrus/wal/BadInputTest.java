@@ -72,11 +72,21 @@ final class BadInputTest {
         log.wal.truncateBefore(TOPIC, 1);
     }
 
+    /** Returns the words with which a refusal of this kind states the broken rule. */
+    private static String ruleOf(Kind kind) {
+        return switch (kind) {
+            case NO_TOPIC -> "no such topic";
+            case SEALED -> "no longer accepts appends";
+            case CLOSED -> "is closed";
+            default -> " must ";
+        };
+    }
+
     private void requireRefused(Kind kind, String found, ThrowingCallable call) {
         Map<Path, byte[]> before = log.disk.files();
         WalException refused = refused(call);
         assertThat(refused.kind()).as(refused.getMessage()).isEqualTo(kind);
-        assertThat(refused.getMessage()).contains("expected").contains(found);
+        assertThat(refused.getMessage()).contains(ruleOf(kind)).contains(found);
         assertThat(refused.mayHaveHappened()).isFalse();
         Map<Path, byte[]> after = log.disk.files();
         assertThat(after.keySet()).isEqualTo(before.keySet());
@@ -89,7 +99,7 @@ final class BadInputTest {
     void anIllegalTopicIsRefusedByEveryMethodThatTakesOne(Backend backend) throws Exception {
         openWithThreeEntries(backend);
         for (String name : ILLEGAL_NAMES) {
-            String shown = name == null ? "null" : "1 to 128 of [A-Za-z0-9._-]";
+            String shown = name == null ? "null" : "1 to 128 characters from [A-Za-z0-9._-]";
             for (Method method : methodsOfATopic()) {
                 Object[] arguments = arguments(method, name);
                 requireRefused(Kind.ILLEGAL_NAME, shown, () -> call(method, log.wal, arguments));
@@ -108,9 +118,9 @@ final class BadInputTest {
                 continue; // The consuming cursor.
             }
             Kind illegal = Kind.ILLEGAL_NAME;
-            requireRefused(illegal, "got", () -> log.wal.commit(TOPIC, name, 2));
-            requireRefused(illegal, "got", () -> log.wal.seek(TOPIC, name, 2));
-            requireRefused(illegal, "got", () -> log.wal.cursor(TOPIC, name));
+            requireRefused(illegal, "invalid name", () -> log.wal.commit(TOPIC, name, 2));
+            requireRefused(illegal, "invalid name", () -> log.wal.seek(TOPIC, name, 2));
+            requireRefused(illegal, "invalid name", () -> log.wal.cursor(TOPIC, name));
         }
         assertThat(log.wal.cursors(TOPIC)).isEmpty();
     }
@@ -276,7 +286,7 @@ final class BadInputTest {
     void options(ThrowingCallable nonsense) {
         assertThatThrownBy(nonsense)
                 .isInstanceOfAny(IllegalArgumentException.class, NullPointerException.class)
-                .hasMessageMatching("expected .*, got .*|[a-z]+");
+                .hasMessageMatching(".* must be .*, got .*|[a-z]+");
     }
 
     // ---- every method of Wal, with a topic and something for the rest

@@ -270,7 +270,7 @@ final class FileHandleCacheTest {
                 refusals++;
                 assertThat(refused.kind()).isEqualTo(Kind.IO);
                 assertThat(refused.mayHaveHappened()).isFalse();
-                assertThat(refused).hasMessageContaining("make room for an append");
+                assertThat(refused).hasMessageContaining("store an append");
             }
         }
         // A mapping outlives its handle.
@@ -307,6 +307,6 @@ final class FileHandleCacheTest {
     void fewerThanAWorkingNumberIsRefused() {
         assertThatThrownBy(() -> WalOptions.in(LogOnDisk.DIR).openFilesMax(15))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("16 or more, got 15");
+                .hasMessageContaining("at least 16, got 15");
     }
 }

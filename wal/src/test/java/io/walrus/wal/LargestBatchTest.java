@@ -50,7 +50,7 @@ final class LargestBatchTest {
             wal.append("events", new byte[] {1});
             assertThatThrownBy(() -> wal.appendBatch("events", batch(LARGEST)))
                     .isInstanceOf(WalException.class)
-                    .hasMessageContaining("nothing was written: raise -Xmx")
+                    .hasMessageContaining("Nothing was written. Raise -Xmx")
                     .extracting(refused -> ((WalException) refused).kind())
                     .isEqualTo(WalException.Kind.BUSY);
             assertThat(wal.append("events", new byte[] {2})).isOne();

@@ -70,7 +70,7 @@ class FullDiskTest {
 
             disk.fill();
             untilAllAreRefusedForRoom(cluster, here);
-            int commits = commitUntil(cluster, elsewhere, "no room for the log of the metadata");
+            int commits = commitUntil(cluster, elsewhere, "No space left for the Raft log");
             await().atMost(WAIT).until(() -> commit(cluster, elsewhere, commits + 1).equals("OK"));
             untilOk(cluster, WELL, "PUT " + elsewhere + " meanwhile");
             await().atMost(WAIT)
@@ -78,7 +78,7 @@ class FullDiskTest {
             assertThat(cluster.isRunning(FULL)).isTrue();
 
             disk.empty();
-            await().atMost(WAIT).until(() -> logOf(FULL).contains("there is room again"));
+            await().atMost(WAIT).until(() -> logOf(FULL).contains("Disk space is available again"));
             untilOk(cluster, FULL, "PUT " + here + " after");
             await().atMost(WAIT)
                     .until(

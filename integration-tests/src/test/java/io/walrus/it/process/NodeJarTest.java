@@ -37,7 +37,7 @@ class NodeJarTest {
             assertThat(node.said()).contains("walrus node 1 stopped");
         }
         try (var again = NodeUnderTest.start(dir)) {
-            assertThat(String.join("\n", again.said())).contains("nothing cut");
+            assertThat(String.join("\n", again.said())).contains("no torn writes");
         }
     }
 

@@ -87,6 +87,6 @@ class WalCommandTest {
     @Test
     void directoryOfANodeIsRefusedWithThePathOfItsLog() {
         assertThat(run("verify", dir.toString())).isEqualTo(2);
-        assertThat(err).contains("there is one in " + log());
+        assertThat(err).contains("there is a log in " + log());
     }
 }

@@ -103,7 +103,7 @@ final class ReplicaWriterTest {
         wal.seal(SegmentStreams.streamOf(SEGMENT));
         for (int i = 0; i < 2; i++) {
             CompletionStage<Long> refused = store(200, large);
-            assertThatThrownBy(() -> get(refused)).hasMessageContaining("sealed at 200");
+            assertThatThrownBy(() -> get(refused)).hasMessageContaining("sealed at offset 200");
         }
     }
 

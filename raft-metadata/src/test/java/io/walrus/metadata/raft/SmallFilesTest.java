@@ -137,9 +137,9 @@ final class SmallFilesTest {
         Files.write(file, flipped);
         assertThatThrownBy(() -> files.read(file)).hasMessageContaining("checksum");
         Files.write(file, java.util.Arrays.copyOf(good, good.length - 1));
-        assertThatThrownBy(() -> files.read(file)).hasMessageContaining("expected a whole");
+        assertThatThrownBy(() -> files.read(file)).hasMessageContaining("expected a complete");
         Files.write(file, new byte[0]);
-        assertThatThrownBy(() -> files.read(file)).hasMessageContaining("expected a whole");
+        assertThatThrownBy(() -> files.read(file)).hasMessageContaining("expected a complete");
     }
 
     @Test

@@ -162,7 +162,7 @@ final class StartTest {
         byte[] bytes = Files.readAllBytes(log);
         bytes[bytes.length / 2] ^= 1;
         Files.write(log, bytes);
-        refused(options(), "at position");
+        refused(options(), "at byte");
         bytes[bytes.length / 2] ^= 1;
         Files.write(log, bytes);
         members.start(options());

@@ -80,7 +80,7 @@ public final class Catalog implements Closeable {
             }
             return open(disk, dir, idsSeen, nowMillis, true);
         } catch (IOException refused) {
-            throw DiskErrors.of("open the catalogue", path, refused);
+            throw DiskErrors.of("open the catalog", path, refused);
         }
     }
 
@@ -115,8 +115,8 @@ public final class Catalog implements Closeable {
         if (idsSeen > 0 || journalUsed || disk.exists(dir.resolve(LogLayout.CURSORS))) {
             throw new WalException(
                     Kind.DAMAGED,
-                    "expected a catalogue, because the directory was used, found none: restore the"
-                            + " file from a copy, nothing was changed",
+                    "the catalog is missing, although the log has been used before. "
+                            + "Nothing was changed. Restore the file from a backup",
                     dir.resolve(LogLayout.CATALOG),
                     0,
                     null);
@@ -264,7 +264,7 @@ public final class Catalog implements Closeable {
 
     private void requireStream(long id) {
         if (state.stream(id) == null) {
-            throw new WalException(Kind.NO_TOPIC, "expected a stream, found none with id " + id);
+            throw new WalException(Kind.NO_TOPIC, "the catalog has no topic with id " + id);
         }
     }
 
@@ -277,12 +277,12 @@ public final class Catalog implements Closeable {
             file.reserve(
                     bytes.remaining() + reserveBytes, bytes.remaining() + spareBytes(SPARE_BYTES));
         } catch (IOException refused) {
-            throw DiskErrors.of("grow the catalogue", file.path(), refused);
+            throw DiskErrors.of("extend the catalog", file.path(), refused);
         }
         try {
             file.append(bytes);
         } catch (IOException failed) {
-            throw fail("write the catalogue", failed);
+            throw fail("write the catalog", failed);
         }
         written++;
         state.apply(record);
@@ -305,7 +305,8 @@ public final class Catalog implements Closeable {
         if (failure != null) {
             throw new WalException(
                     Kind.STOPPED,
-                    "the catalogue stopped earlier: " + failure.getMessage(),
+                    "the catalog cannot be updated after an earlier failure: "
+                            + failure.getMessage(),
                     failure);
         }
     }
@@ -329,7 +330,7 @@ public final class Catalog implements Closeable {
             try {
                 file.force();
             } catch (IOException failed) {
-                throw fail("force the catalogue", failed);
+                throw fail("sync the catalog", failed);
             }
             durable = upTo;
         }
@@ -348,7 +349,7 @@ public final class Catalog implements Closeable {
                 file.close();
             }
         } catch (IOException refused) {
-            throw DiskErrors.of("close the catalogue", file.path(), refused);
+            throw DiskErrors.of("close the catalog", file.path(), refused);
         }
     }
 }

@@ -80,7 +80,7 @@ final class CatalogFile implements Closeable {
     ByteBuffer readAll() throws IOException {
         if (filledBytes > FILE_BYTES_MAX) {
             throw new IOException(
-                    "expected a catalogue of up to %d bytes, found %d"
+                    "the catalog must be at most %d bytes, found %d"
                             .formatted(FILE_BYTES_MAX, filledBytes));
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) filledBytes).order(ByteOrder.LITTLE_ENDIAN);

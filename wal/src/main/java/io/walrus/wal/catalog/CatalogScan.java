@@ -68,14 +68,14 @@ public record CatalogScan(
     void requireWhole(Path file) {
         if (!lost.isEmpty()) {
             Lost first = lost.get(0);
-            String expected =
+            String problem =
                     first.sequence() == 0
-                            ? "a header of format 1 in one of its copies"
-                            : "record %d".formatted(first.sequence());
+                            ? "neither copy of its header is a valid format 1 header"
+                            : "record %d is unreadable".formatted(first.sequence());
             throw new WalException(
                     Kind.DAMAGED,
-                    "damaged catalogue: expected %s; restore the file from a copy, nothing was changed"
-                            .formatted(expected),
+                    "the catalog is damaged: %s. Nothing was changed. Restore the file from a backup"
+                            .formatted(problem),
                     file,
                     first.position(),
                     null);

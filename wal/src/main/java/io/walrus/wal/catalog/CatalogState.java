@@ -48,7 +48,7 @@ final class CatalogState {
             case TRUNCATED_BEFORE -> byName.put(stream.name(), stream.startingAt(record.number()));
             case CURSOR_NAMED -> nameCursor(id, record.name(), (int) record.number());
             case DELETED -> forget(stream);
-            default -> throw new IllegalStateException("a kind without a meaning: " + record);
+            default -> throw new IllegalStateException("unknown kind of catalog record: " + record);
         }
     }
 

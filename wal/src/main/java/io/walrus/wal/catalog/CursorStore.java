@@ -63,13 +63,17 @@ public final class CursorStore implements Closeable {
         try {
             if (!disk.exists(path)) {
                 if (slotsInUse > 0) {
-                    throw damaged("a file, because cursors have slots", path, 0);
+                    throw damaged(
+                            "the cursor file is missing, although the catalog lists "
+                                    + "cursors. Restore the file from a backup",
+                            path,
+                            0);
                 }
                 create(disk, dir);
             }
             return open(disk, path);
         } catch (IOException refused) {
-            throw DiskErrors.of("open the cursors", path, refused);
+            throw DiskErrors.of("open the cursor file", path, refused);
         }
     }
 
@@ -98,7 +102,12 @@ public final class CursorStore implements Closeable {
             long forcedBytes =
                     CursorSlotFormat.forcedBytesIn(header.flip())
                             .orElseThrow(
-                                    () -> damaged("a header in one of its two copies", path, 0));
+                                    () ->
+                                            damaged(
+                                                    "both copies of the cursor file's header are "
+                                                            + "damaged. Restore the file from a backup",
+                                                    path,
+                                                    0));
             long whole = makeWhole(file, forcedBytes);
             return new CursorStore(path, file, whole);
         } catch (IOException | RuntimeException | Error failed) {
@@ -155,7 +164,9 @@ public final class CursorStore implements Closeable {
         Copy newest = newest(bytes, at, slot);
         if (newest == null && !isBlank(bytes, at)) {
             throw damaged(
-                    "a whole copy of cursor slot %d: seek the cursor to mend it".formatted(slot),
+                    ("both copies of the cursor in slot %d are damaged. "
+                                    + "Seek the cursor to an offset to repair it")
+                            .formatted(slot),
                     path,
                     at);
         }
@@ -290,7 +301,9 @@ public final class CursorStore implements Closeable {
         long grown = Math.max(bytesNeeded + 63 & ~63L, size + Math.min(size, GROWTH_BYTES_MAX));
         if (grown > FILE_BYTES_MAX) {
             throw new WalException(
-                    Kind.IO, "expected cursors in up to %d bytes of %s".formatted(grown, path));
+                    Kind.IO,
+                    "too many cursors: %s would grow to %d bytes, and the limit is %d"
+                            .formatted(path, grown, FILE_BYTES_MAX));
         }
         try {
             fill(file, size, grown, (byte) 0);
@@ -298,7 +311,7 @@ public final class CursorStore implements Closeable {
             outgrown.add(region);
             region = longer;
         } catch (IOException refused) {
-            throw DiskErrors.of("grow the cursors", path, refused);
+            throw DiskErrors.of("extend the cursor file", path, refused);
         }
     }
 
@@ -323,7 +336,7 @@ public final class CursorStore implements Closeable {
         try {
             file.force();
         } catch (IOException failed) {
-            failure = DiskErrors.failed("force the cursors", path, failed);
+            failure = DiskErrors.failed("sync the cursor file", path, failed);
             throw failure;
         }
         // Known to later openings from the next force on: a file shorter than this lost something.
@@ -345,17 +358,18 @@ public final class CursorStore implements Closeable {
         }
         if (failure != null) {
             throw new WalException(
-                    Kind.STOPPED, "the cursors stopped earlier: " + failure.getMessage(), failure);
+                    Kind.STOPPED,
+                    "cursors cannot be updated after an earlier failure: " + failure.getMessage(),
+                    failure);
         }
     }
 
     private static WalException alreadyClosed() {
-        return new WalException(Kind.CLOSED, "the cursors are closed: open the log again");
+        return new WalException(Kind.CLOSED, "the log is closed; reopen it to use its cursors");
     }
 
-    private static WalException damaged(String expected, Path file, long position) {
-        return new WalException(
-                Kind.DAMAGED, "damaged cursors: expected " + expected, file, position, null);
+    private static WalException damaged(String message, Path file, long position) {
+        return new WalException(Kind.DAMAGED, message, file, position, null);
     }
 
     /** Refuses later sets, so that the caller can wait for the running ones before it closes. */
@@ -375,7 +389,7 @@ public final class CursorStore implements Closeable {
         try {
             file.close();
         } catch (IOException refused) {
-            throw DiskErrors.of("close the cursors", path, refused);
+            throw DiskErrors.of("close the cursor file", path, refused);
         }
     }
 }

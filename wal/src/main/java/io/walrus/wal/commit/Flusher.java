@@ -122,7 +122,7 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
         }
         if (task.thrown != null) {
             throw new WalException(
-                    WalException.Kind.IO, "the disk failed: " + task.thrown, task.thrown);
+                    WalException.Kind.IO, "a disk operation failed: " + task.thrown, task.thrown);
         }
     }
 

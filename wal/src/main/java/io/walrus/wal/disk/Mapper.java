@@ -49,7 +49,7 @@ abstract class Mapper {
             }
             throw new IllegalStateException(method + " failed", thrown.getCause());
         } catch (IllegalAccessException denied) {
-            throw new IllegalStateException("expected access to " + method, denied);
+            throw new IllegalStateException("cannot access " + method, denied);
         }
     }
 

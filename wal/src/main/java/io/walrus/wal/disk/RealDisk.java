@@ -66,7 +66,7 @@ public final class RealDisk implements Disk {
             missing.push(at);
         }
         if (missing.isEmpty() && !Files.isDirectory(dir)) {
-            throw new FileAlreadyExistsException(dir.toString(), null, "expected a directory");
+            throw new FileAlreadyExistsException(dir.toString(), null, "not a directory");
         }
         for (Path made : missing) {
             Files.createDirectory(made);
@@ -154,7 +154,7 @@ public final class RealDisk implements Disk {
                     from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (AtomicMoveNotSupportedException strange) {
             throw new IOException(
-                    "expected a file system that renames in one step: " + to, strange);
+                    "the file system does not support an atomic rename to " + to, strange);
         }
     }
 
@@ -240,7 +240,9 @@ public final class RealDisk implements Disk {
     private static String readHolder(DiskFile handle) throws IOException {
         var bytes = ByteBuffer.allocate(HOLDER_BYTES_MAX);
         int read = handle.read(0, bytes);
-        return read <= 0 ? "somebody" : new String(bytes.array(), 0, read, StandardCharsets.UTF_8);
+        return read <= 0
+                ? "an unknown process"
+                : new String(bytes.array(), 0, read, StandardCharsets.UTF_8);
     }
 
     @Override

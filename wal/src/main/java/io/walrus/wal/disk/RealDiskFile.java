@@ -161,7 +161,7 @@ final class RealDiskFile implements DiskFile {
     public MappedRegion map(long bytes) throws IOException {
         if (size() < bytes) {
             throw new IOException(
-                    "%s: expected a file filled to %d bytes before it is mapped, found %d"
+                    "%s: cannot map %d bytes, because the file has only %d"
                             .formatted(path, bytes, size()));
         }
         MappedRegion region = region(FileChannel.MapMode.READ_WRITE, bytes);

@@ -69,7 +69,7 @@ final class DirectoryLock {
                 throw failed;
             }
         } catch (IOException refused) {
-            throw DiskErrors.of("take the directory", dir, refused);
+            throw DiskErrors.of("prepare and lock the log directory", dir, refused);
         }
     }
 
@@ -81,7 +81,7 @@ final class DirectoryLock {
         if (OURS.contains(namespace)) {
             throw new WalException(
                     Kind.ILLEGAL_NAME,
-                    "expected a namespace that is not a log's own file, got %s: choose another"
+                    "the namespace %s is reserved for one of the log's own files; choose another name"
                             .formatted(namespace));
         }
     }
@@ -92,7 +92,8 @@ final class DirectoryLock {
         if (!disk.allowsName(namespace)) {
             throw new WalException(
                     Kind.ILLEGAL_NAME,
-                    "expected a namespace that this system allows as a directory name, got %s: choose another"
+                    ("the namespace %s is not a valid directory name on"
+                                    + " this system; choose another name")
                             .formatted(namespace));
         }
         if (namespace.isEmpty() || !disk.mayIgnoreCase()) {
@@ -104,8 +105,9 @@ final class DirectoryLock {
         if (twin.isPresent()) {
             throw new WalException(
                     Kind.ILLEGAL_NAME,
-                    "expected a namespace that differs from %s in more than case, got %s: this file system may treat them as one name, so choose another"
-                            .formatted(twin.get(), namespace));
+                    ("the namespace %s differs from %s only in case, which this "
+                                    + "file system may ignore; choose another name")
+                            .formatted(namespace, twin.get()));
         }
     }
 
@@ -123,9 +125,9 @@ final class DirectoryLock {
                     && (hidesOurs || !isNamespace(disk, dir.resolve(name)))) {
                 throw new WalException(
                         Kind.FOREIGN,
-                        ("expected a log's directory or an empty one, found %s in %s: choose"
-                                        + " another directory, nothing was changed")
-                                .formatted(name, dir));
+                        ("%s is not a log directory and is not empty: it contains %s. "
+                                        + "Nothing was changed. Choose another directory")
+                                .formatted(dir, name));
             }
         }
     }
@@ -148,20 +150,21 @@ final class DirectoryLock {
         if (!disk.exists(path)) {
             if (disk.exists(dir.resolve(LogLayout.CATALOG))
                     || disk.exists(dir.resolve(LogLayout.STREAMS))) {
-                throw damaged("the file, because the directory was used", path);
+                throw damaged(
+                        "the format file is missing, although the log has been used before", path);
             }
             return;
         }
         int version = readVersion(disk, path);
         if (version < 0) {
-            throw damaged("a log's mark", path);
+            throw damaged("the format file is damaged", path);
         }
         if (version != DirectoryFormat.VERSION) {
             throw new WalException(
                     Kind.NEWER_VERSION,
-                    ("expected a log of format %d, found format %d in %s: use the version that"
-                                    + " wrote it, nothing was changed")
-                            .formatted(DirectoryFormat.VERSION, version, dir));
+                    ("the log in %s has format %d, but this version reads only format %d. "
+                                    + "Nothing was changed. Use the version of Walrus that wrote it")
+                            .formatted(dir, version, DirectoryFormat.VERSION));
         }
     }
 
@@ -174,11 +177,10 @@ final class DirectoryLock {
         }
     }
 
-    private static WalException damaged(String expected, Path path) {
+    private static WalException damaged(String problem, Path path) {
         return new WalException(
                 Kind.DAMAGED,
-                "expected %s, found none: restore the file from a copy, nothing was changed"
-                        .formatted(expected),
+                "%s. Nothing was changed. Restore the file from a backup".formatted(problem),
                 path,
                 0,
                 null);
@@ -194,7 +196,7 @@ final class DirectoryLock {
         } catch (Disk.HeldElsewhereException held) {
             throw new WalException(
                     Kind.LOCKED,
-                    "expected %s to be free, it is held by %s: stop that one, or choose another directory"
+                    "%s is in use by %s; close that log or choose another directory"
                             .formatted(dir, held.getMessage()),
                     held);
         }

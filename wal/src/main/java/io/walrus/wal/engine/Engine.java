@@ -272,8 +272,7 @@ public final class Engine {
         if (stream == null) {
             health.requireOpen();
             TopicNames.check(topic, options.topicNameLengthMax());
-            throw new WalException(
-                    WalException.Kind.NO_TOPIC, "expected a topic, found none named " + topic);
+            throw new WalException(WalException.Kind.NO_TOPIC, "no such topic: " + topic);
         }
         return stream;
     }
@@ -354,7 +353,7 @@ public final class Engine {
             health.requireHealthy();
             work.run();
         } catch (IOException failed) {
-            throw DiskErrors.of("go on", options.directory(), failed);
+            throw DiskErrors.of("update the log", options.directory(), failed);
         } finally {
             inUse.readLock().unlock();
         }

@@ -177,11 +177,11 @@ public final class StreamCursors {
         if (offset < stream.startOffset() || offset > stream.visibleEnd()) {
             throw new WalException(
                     WalException.Kind.OUT_OF_RANGE,
-                    "expected an offset of %d to %d in %s, got %d"
+                    "the offset in topic %s must be between %d and %d, got %d"
                             .formatted(
+                                    stream.name(),
                                     stream.startOffset(),
                                     stream.visibleEnd(),
-                                    stream.name(),
                                     offset));
         }
     }

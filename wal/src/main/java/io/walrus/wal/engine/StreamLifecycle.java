@@ -122,8 +122,8 @@ public final class StreamLifecycle {
         if (offset > stream.visibleEnd()) {
             throw new WalException(
                     WalException.Kind.OUT_OF_RANGE,
-                    "expected an offset of up to %d in %s, got %d"
-                            .formatted(stream.visibleEnd(), stream.name(), offset));
+                    "the offset in topic %s must be at most %d, got %d"
+                            .formatted(stream.name(), stream.visibleEnd(), offset));
         }
         if (offset <= stream.startOffset()) {
             return;

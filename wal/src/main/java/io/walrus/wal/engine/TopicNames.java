@@ -39,8 +39,9 @@ final class TopicNames {
     private static WalException refused(String shown, int lengthMax) {
         return new WalException(
                 WalException.Kind.ILLEGAL_NAME,
-                "expected a name of 1 to %d of [A-Za-z0-9._-], neither . nor .., got %s: choose another"
-                        .formatted(lengthMax, shown));
+                ("invalid name %s: a name must have 1 to %d characters "
+                                + "from [A-Za-z0-9._-], and must not be . or ..")
+                        .formatted(shown, lengthMax));
     }
 
     /** Never the raw name: it may hold terminal escapes, line ends, or a megabyte. */
@@ -53,7 +54,7 @@ final class TopicNames {
         }
         shown.append('"');
         if (name.length() > SHOWN_CHARS_MAX) {
-            shown.append("... of ").append(name.length()).append(" characters");
+            shown.append("... (").append(name.length()).append(" characters)");
         }
         return shown.toString();
     }

@@ -50,10 +50,10 @@ public final class ChannelFileIo implements UnbufferedFileIo {
         } catch (OutOfMemoryError tooLarge) {
             throw new WalException(
                     WalException.Kind.BUSY,
-                    "expected %d bytes of free heap, in which FILE_CHANNEL and IO_URING put an append together,"
+                    ("not enough heap to buffer an append of %d bytes, as"
+                                            + " FILE_CHANNEL and IO_URING require.")
                                     .formatted(length)
-                            + " found less; nothing was written: raise -Xmx, send less at once, or"
-                            + " use MAPPED",
+                            + " Nothing was written. Raise -Xmx, append less at a time, or use MAPPED",
                     tooLarge);
         }
     }

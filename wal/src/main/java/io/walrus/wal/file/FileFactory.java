@@ -90,7 +90,7 @@ public final class FileFactory {
             }
         } catch (IOException failed) {
             WalException refusal =
-                    DiskErrors.of("make a file of %d bytes".formatted(sizeBytes), path, failed);
+                    DiskErrors.of("create a file of %d bytes".formatted(sizeBytes), path, failed);
             remove(path, handle, refusal);
             throw refusal;
         } catch (RuntimeException | Error unexpected) {

@@ -66,7 +66,7 @@ public final class FileHandle implements Closeable {
     }
 
     NoSuchFileException gone() {
-        return new NoSuchFileException(path.toString(), null, "it was closed or removed");
+        return new NoSuchFileException(path.toString(), null, "the file was closed or deleted");
     }
 
     /** Truncates the file; fails with NoSuchFileException if it is closed meanwhile. */

@@ -92,7 +92,7 @@ public abstract class FileView {
 
     private static EOFException endsBefore(int position) {
         return new EOFException(
-                "expected a file of at least %d bytes, found a shorter one".formatted(position));
+                "the file is shorter than the expected %d bytes".formatted(position));
     }
 
     /** Returns false if the file ends before the range does. */

@@ -60,7 +60,7 @@ public final class FrameReader {
         this.file = file;
         this.window = window;
         if (file.header() == null) {
-            throw damaged(0, "expected a file header, found bytes that are none");
+            throw damaged(0, "the file header is damaged");
         }
         this.stream = (int) file.header().streamId();
         this.salt = file.header().salt();
@@ -147,7 +147,7 @@ public final class FrameReader {
         if (offset < firstOffset) {
             throw damaged(
                     position,
-                    "expected entry %d, found entry %d: the file before is lost"
+                    "expected entry %d, found entry %d: the previous file is missing"
                             .formatted(offset, firstOffset));
         }
         while (true) {
@@ -268,14 +268,14 @@ public final class FrameReader {
                 if (offset < firstOffset) {
                     throw damaged(
                             lostFrom,
-                            "expected entry %d, found damage; entry %d is the next that is whole"
+                            "entry %d is damaged; the next intact entry is %d"
                                     .formatted(offset, firstOffset));
                 }
                 previousPosition = -1;
                 return;
             }
         }
-        throw damaged(lostFrom, "expected entry %d, found damage".formatted(offset));
+        throw damaged(lostFrom, "entry %d is damaged".formatted(offset));
     }
 
     /** Verifies the checksum of this frame. */

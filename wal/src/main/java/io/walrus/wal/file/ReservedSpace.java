@@ -60,7 +60,7 @@ public final class ReservedSpace {
             try {
                 fill();
             } catch (IOException refused) {
-                throw DiskErrors.of("keep space for cursors", path, refused);
+                throw DiskErrors.of("reserve space for cursors", path, refused);
             }
         }
     }

@@ -91,7 +91,7 @@ public final class CatalogFormat {
         byte[] name = record.name().getBytes(StandardCharsets.UTF_8);
         if (name.length > NAME_BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "expected a name of up to %d bytes, got %d"
+                    "a name must be at most %d bytes, got %d"
                             .formatted(NAME_BYTES_MAX, name.length));
         }
         int copyBytes = padded(NAME + name.length);

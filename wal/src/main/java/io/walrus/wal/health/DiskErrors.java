@@ -20,7 +20,8 @@ public final class DiskErrors {
         if (FullDisk.isToldBy(refused)) {
             return new WalException(
                     Kind.FULL,
-                    "no space to %s at %s: make space, it works again by itself"
+                    ("no space left to %s at %s. Free some disk space and "
+                                    + "retry; the log recovers automatically")
                             .formatted(doing, file),
                     refused);
         }
@@ -32,7 +33,8 @@ public final class DiskErrors {
     public static WalException failed(String doing, Path file, IOException failure) {
         return new WalException(
                 Kind.FAILED,
-                "could not %s at %s: %s; what is on disk is unknown, close and open the log again"
+                ("could not %s at %s: %s. The data may or may not be"
+                                + " on disk. Close and reopen the log")
                         .formatted(doing, file, failure),
                 failure);
     }

@@ -16,7 +16,8 @@ public final class LogHealth {
     private final WalException withoutMemory =
             new WalException(
                     WalException.Kind.FAILED,
-                    "memory ran out, so this append may or may not be on disk; open the log anew");
+                    "out of memory, so this operation may or may not be"
+                            + " on disk; close and reopen the log");
     private volatile Throwable failure;
     private volatile boolean heard;
 
@@ -43,7 +44,8 @@ public final class LogHealth {
         try {
             return new WalException(
                     WalException.Kind.FAILED,
-                    "a write or sync failed, so this append may or may not be on disk; open the log anew: "
+                    "a write or sync failed, so this operation may or may not be"
+                            + " on disk; close and reopen the log. Cause: "
                             + cause,
                     cause);
         } catch (OutOfMemoryError notEvenForThis) {
@@ -103,7 +105,8 @@ public final class LogHealth {
             heard = true;
             throw new WalException(
                     WalException.Kind.STOPPED,
-                    "the log stopped at an earlier failure, nothing was written; open it anew: "
+                    "the log stopped after an earlier failure, so nothing "
+                            + "was written; close and reopen it. Cause: "
                             + cause,
                     cause);
         }
@@ -114,7 +117,9 @@ public final class LogHealth {
         if (failure != null) {
             throw new WalException(
                     WalException.Kind.STOPPED,
-                    "the log stopped at an earlier failure, nothing is synced any more: " + failure,
+                    "the log stopped after an earlier failure and can no "
+                            + "longer sync; close and reopen it. Cause: "
+                            + failure,
                     failure);
         }
     }
@@ -122,8 +127,7 @@ public final class LogHealth {
     public void requireOpen() {
         if (closed != null) {
             throw new WalException(
-                    WalException.Kind.CLOSED,
-                    "expected an open log, found the one of %s closed".formatted(closed));
+                    WalException.Kind.CLOSED, "the log in %s is closed".formatted(closed));
         }
     }
 }

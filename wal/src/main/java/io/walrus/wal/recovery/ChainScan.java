@@ -108,8 +108,7 @@ final class ChainScan {
                                 before,
                                 position,
                                 end,
-                                "expected entry %d, found none before entry %d"
-                                        .formatted(end, first),
+                                "expected entry %d, but the next entry is %d".formatted(end, first),
                                 !isFileMissing(at)));
             }
             FrameScan scan = scans.get(at);
@@ -166,7 +165,7 @@ final class ChainScan {
                             file,
                             hole.position(),
                             hole.offset(),
-                            "expected entry %d, found damage up to byte %d"
+                            "entry %d is damaged, and the damage extends to byte %d"
                                     .formatted(hole.offset(), hole.end()),
                             true));
         }

@@ -74,8 +74,8 @@ final class JournalReplay {
             if (header == null) {
                 throw new WalException(
                         WalException.Kind.DAMAGED,
-                        "expected a journal's header in one of its two copies, found none: restore the"
-                                + " file from a copy, nothing of it was replayed",
+                        "both copies of the journal file's header are damaged, so the "
+                                + "file was not replayed. Restore it from a backup",
                         path,
                         0,
                         null);
@@ -108,7 +108,7 @@ final class JournalReplay {
                         path,
                         position,
                         -1,
-                        "expected a journal record, found damage up to byte " + next);
+                        "a journal record is damaged, and the damage extends to byte " + next);
                 position = next;
                 continue;
             }

@@ -154,7 +154,7 @@ final class StreamRecovery {
                     path,
                     0,
                     rebuilt.firstOffset(),
-                    "expected a file header, found damage; it was made anew from the first frame");
+                    "the file header was damaged and has been rebuilt from the first frame");
         }
         boolean unwritten =
                 rebuilt == null
@@ -294,7 +294,7 @@ final class StreamRecovery {
                 damaged.path(),
                 0,
                 damaged.file().firstOffset(),
-                "expected a file header, found bytes that are none");
+                "the file header is damaged");
         stop(damaged.path(), 0);
     }
 
@@ -438,7 +438,11 @@ final class StreamRecovery {
     private void reportMissing(List<RecoveredFile> found) {
         if (found.isEmpty() && record.endOffset() > record.startOffset()) {
             findings.damage(
-                    record.name(), dir, 0, record.startOffset(), "expected files, found none");
+                    record.name(),
+                    dir,
+                    0,
+                    record.startOffset(),
+                    "all files of the topic are missing");
         }
     }
 
@@ -476,7 +480,8 @@ final class StreamRecovery {
 
     private void stop(Path path, long position) {
         stopped =
-                "the topic %s takes no more entries, because %s is damaged at byte %d; what is whole can be read"
+                ("topic %s no longer accepts appends, because %s is damaged at "
+                                + "byte %d; its intact entries can still be read")
                         .formatted(record.name(), path, position);
     }
 }

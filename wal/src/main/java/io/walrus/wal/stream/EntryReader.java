@@ -210,14 +210,16 @@ public final class EntryReader {
         stream.requireOpen();
         requireInRange();
         return new WalException(
-                WalException.Kind.IO, "reading " + stream.name() + " failed: " + failed, failed);
+                WalException.Kind.IO,
+                "could not read topic " + stream.name() + ": " + failed,
+                failed);
     }
 
     private WalException missing() {
         requireInRange();
         return new WalException(
                 WalException.Kind.DAMAGED,
-                "expected entry %d of %s, found no file that holds it"
+                "the file that holds entry %d of topic %s is missing"
                         .formatted(next, stream.name()),
                 stream.chain().dir(),
                 0,
@@ -230,8 +232,8 @@ public final class EntryReader {
         if (first < stream.startOffset()) {
             throw new WalException(
                     WalException.Kind.OUT_OF_RANGE,
-                    "expected an offset of %d or more in %s, got %d"
-                            .formatted(stream.startOffset(), stream.name(), first));
+                    "the offset in topic %s must be at least %d, got %d"
+                            .formatted(stream.name(), stream.startOffset(), first));
         }
     }
 }

@@ -194,7 +194,7 @@ public final class FileChain {
                             createdMillis,
                             made.sizeBytes()));
         } catch (IOException failed) {
-            WalException refusal = DiskErrors.of("begin a file", made.path(), failed);
+            WalException refusal = DiskErrors.of("start a new file", made.path(), failed);
             try {
                 discard(made);
             } catch (IOException alsoRefused) {
@@ -256,7 +256,7 @@ public final class FileChain {
             try {
                 makeDirectory(disk);
             } catch (IOException failed) {
-                throw DiskErrors.of("make a directory", dir, failed);
+                throw DiskErrors.of("create a directory", dir, failed);
             }
             directoryMade = true;
         }

@@ -29,7 +29,8 @@ public final class InFlightLimit {
             release(frameBytes);
             throw new WalException(
                     WalException.Kind.BUSY,
-                    "expected up to %d appends and %d bytes in flight, got one more; nothing was written, wait for some to complete"
+                    ("too many appends in flight: the limit is %d appends and %d bytes. "
+                                    + "Nothing was written. Retry when earlier appends have completed")
                             .formatted(appendsMax, bytesMax));
         }
     }

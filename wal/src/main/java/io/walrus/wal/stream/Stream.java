@@ -236,7 +236,7 @@ public final class Stream implements FileIo.Ends {
         if (sealed) {
             throw new WalException(
                     WalException.Kind.SEALED,
-                    "expected a topic that takes entries, found %s sealed at %d"
+                    "topic %s is sealed at offset %d and no longer accepts appends"
                             .formatted(name, nextOffset));
         }
         if (stopped != null) {
@@ -313,7 +313,7 @@ public final class Stream implements FileIo.Ends {
             if (FullDisk.isToldBy(refused)) {
                 engine.observer().full(name);
             }
-            throw DiskErrors.of("make room for an append", file.path(), refused);
+            throw DiskErrors.of("store an append", file.path(), refused);
         }
     }
 

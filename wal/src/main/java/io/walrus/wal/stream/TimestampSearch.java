@@ -40,7 +40,7 @@ public final class TimestampSearch {
             }
             throw new WalException(
                     WalException.Kind.IO,
-                    "reading " + stream.name() + " failed: " + failed,
+                    "could not read topic " + stream.name() + ": " + failed,
                     failed);
         }
     }

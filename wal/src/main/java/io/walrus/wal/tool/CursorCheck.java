@@ -26,7 +26,7 @@ final class CursorCheck implements Closeable {
     CursorCheck(OverlayDisk disk, Path dir, int slotsInUse) throws IOException {
         this.path = dir.resolve(LogLayout.CURSORS);
         if (!disk.exists(path) && slotsInUse > 0) {
-            damage = "expected cursors, found no file";
+            damage = "the cursor file is missing";
         }
         this.store = open(disk, dir);
     }
@@ -38,7 +38,7 @@ final class CursorCheck implements Closeable {
             if (refused.kind() != WalException.Kind.DAMAGED) {
                 throw refused;
             }
-            damage = "expected a header in one of its copies";
+            damage = "both copies of the header are damaged";
             ByteBuffer header = LittleEndian.allocate(CursorSlotFormat.HEADER_BYTES);
             CursorSlotFormat.writeHeaderCopy(header, 0, CursorSlotFormat.HEADER_BYTES);
             try (DiskFile file = disk.open(path)) {
@@ -68,7 +68,7 @@ final class CursorCheck implements Closeable {
             findings.damaged(
                     path,
                     lost.position(),
-                    "topic %s, cursor \"%s\": both copies of its value"
+                    "topic %s, cursor \"%s\": both copies of its value are damaged"
                             .formatted(topic.name(), cursor));
         }
     }

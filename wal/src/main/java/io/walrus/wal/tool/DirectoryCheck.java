@@ -37,22 +37,23 @@ final class DirectoryCheck {
         Path format = dir.resolve(LogLayout.FORMAT);
         if (!disk.exists(format)) {
             throw new NotThereException(
-                    "expected a log's directory, found no %s in %s%s"
-                            .formatted(LogLayout.FORMAT, dir, logBelow()));
+                    "%s is not a log directory, because it has no %s%s"
+                            .formatted(dir, LogLayout.FORMAT, logBelow()));
         }
         ByteBuffer bytes = read(disk, format);
         int version = DirectoryFormat.versionIn(bytes);
         if (version < 0) {
-            findings.damaged(format, 0, "expected a log's mark in one of its copies");
+            findings.damaged(format, 0, "both copies of the format marker are damaged");
         } else if (version != DirectoryFormat.VERSION) {
             throw new NotThereException(
-                    "expected a log of format %d, found format %d in %s: use the version that wrote it"
-                            .formatted(DirectoryFormat.VERSION, version, dir));
+                    ("the log in %s has format %d, but this version reads only "
+                                    + "format %d. Use the version of Walrus that wrote it")
+                            .formatted(dir, version, DirectoryFormat.VERSION));
         } else if (DirectoryFormat.damagedCopy(bytes) >= 0) {
             findings.damaged(
                     format,
                     DirectoryFormat.damagedCopy(bytes),
-                    "one of two copies of the log's mark; nothing is lost");
+                    "one of the two copies of the format marker is damaged; nothing is lost");
         }
     }
 
@@ -61,7 +62,7 @@ final class DirectoryCheck {
         try {
             for (String name : disk.list(dir)) {
                 if (disk.exists(dir.resolve(name).resolve(LogLayout.FORMAT))) {
-                    return "; there is one in " + dir.resolve(name);
+                    return "; there is a log in " + dir.resolve(name);
                 }
             }
         } catch (IOException noDirectory) {
@@ -73,7 +74,7 @@ final class DirectoryCheck {
     CatalogScan catalog() throws IOException {
         Path file = dir.resolve(LogLayout.CATALOG);
         if (!disk.exists(file)) {
-            findings.damaged(file, 0, "expected a catalogue, found none");
+            findings.damaged(file, 0, "the catalog is missing");
             return CatalogScan.of(CatalogFormat.bytesOf(new CatalogFormat.Header(1, 1, 0)));
         }
         ByteBuffer bytes = read(disk, file);
@@ -83,13 +84,17 @@ final class DirectoryCheck {
                     file,
                     lost.position(),
                     lost.sequence() == 0
-                            ? "expected a header in one of its copies"
-                            : "records from %d on; what they said of topics is unknown"
+                            ? "both copies of the header are damaged"
+                            : ("the records starting at %d are damaged, so the topic "
+                                            + "changes that they recorded are unknown")
                                     .formatted(lost.sequence()));
         }
         int header = CatalogFormat.damagedHeaderCopy(bytes);
         if (header >= 0 && CatalogFormat.headerIn(bytes).isPresent()) {
-            findings.damaged(file, header, "one of two copies of the header; nothing is lost");
+            findings.damaged(
+                    file,
+                    header,
+                    "one of the two copies of the header is damaged; nothing is lost");
         }
         long tornAt = scan.cutAt();
         for (CatalogScan.Copy copy : scan.damagedCopies()) {
@@ -97,14 +102,18 @@ final class DirectoryCheck {
                 tornAt = copy.position();
             } else {
                 findings.damaged(
-                        file, copy.position(), "one of two copies of a record; nothing is lost");
+                        file,
+                        copy.position(),
+                        "one of the two copies of a record is damaged; nothing is lost");
             }
         }
         if (scan.gap()) {
             findings.note(
-                    file, scan.cutAt(), "records that a power cut took; they were never durable");
+                    file,
+                    scan.cutAt(),
+                    "some records were lost in a power cut; they were never durable");
         } else if (tornAt >= 0) {
-            findings.note(file, tornAt, "a record that is torn or still being written");
+            findings.note(file, tornAt, "the last record is torn or still being written");
         }
         return scan;
     }

@@ -34,7 +34,7 @@ final class Findings {
     /** Told once for each file, however often it is tried. */
     void unreadable(Path file, long position, IOException why) {
         if (unreadable.add(file)) {
-            damaged(file, position, "the disk cannot read it: " + why.getMessage());
+            damaged(file, position, "cannot read the file: " + why.getMessage());
         }
     }
 

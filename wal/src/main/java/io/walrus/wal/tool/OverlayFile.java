@@ -126,7 +126,7 @@ final class OverlayFile implements DiskFile {
     @Override
     public void truncate(long size) {
         if (size < size()) {
-            throw new UnsupportedOperationException("expected a size from " + size() + " on");
+            throw new UnsupportedOperationException("the size must be at least " + size());
         }
         changes.sizeBytes = size;
     }

@@ -93,7 +93,7 @@ final class RecoveredLog implements Closeable {
                     throw refused;
                 }
                 findings.damaged(
-                        refused.file(), 0, "expected a journal's header in one of its copies");
+                        refused.file(), 0, "both copies of the journal file's header are damaged");
                 overlay.delete(refused.file());
             }
         }

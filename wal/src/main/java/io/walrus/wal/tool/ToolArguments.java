@@ -34,9 +34,16 @@ record ToolArguments(Verb verb, Path dir, String topic, long from, long count, F
                    walrus wal dump DIR [--topic NAME] [--from OFFSET] [-n COUNT] [--format text|hex|json]
                    walrus wal stats DIR [--topic NAME] [--format text|json]
 
-            verify reads every frame and names what is damaged, dump prints entries, stats counts them.
-            Looks at a log's directory and changes nothing; the log may be open meanwhile.
-            Exit code: 0 nothing is damaged, 8 something is, 2 wrong use or not a log, 1 the disk failed.
+            Inspect a log directory without changing it, even while the log is in use.
+              verify  Read every frame and report any damage.
+              dump    Print entries.
+              stats   Print the offsets, entry count and size of each topic.
+
+            Exit codes:
+              0  No damage was found.
+              1  The disk failed.
+              2  The arguments are invalid, or DIR is not a log.
+              8  The log is damaged.
             """;
 
     /** The arguments make no sense; the message says which one. */
@@ -55,7 +62,8 @@ record ToolArguments(Verb verb, Path dir, String topic, long from, long count, F
 
     static ToolArguments parse(String[] args) throws MisusedException {
         Deque<String> left = new ArrayDeque<>(List.of(args));
-        Verb verb = choice(Verb.class, "verb", next(left, "a verb"));
+        Verb verb =
+                choice(Verb.class, "the command", next(left, "a command (verify, dump or stats)"));
         Path dir = null;
         String topic = null;
         long from = 0;
@@ -64,34 +72,38 @@ record ToolArguments(Verb verb, Path dir, String topic, long from, long count, F
         while (!left.isEmpty()) {
             String word = left.pop();
             switch (word) {
-                case "--topic" -> topic = next(left, "a name after --topic");
+                case "--topic" -> topic = next(left, "a topic name after --topic");
                 case "--from" -> from = number(word, next(left, "an offset after --from"));
                 case "-n" -> count = number(word, next(left, "a count after -n"));
                 case "--format" ->
-                        format = choice(Format.class, word, next(left, "text, hex or json"));
+                        format =
+                                choice(
+                                        Format.class,
+                                        word,
+                                        next(left, "text, hex or json after --format"));
                 default -> dir = directory(dir, word);
             }
         }
         if (dir == null) {
-            throw new MisusedException("expected a log's directory, got none");
+            throw new MisusedException("missing a log directory");
         }
         return new ToolArguments(verb, dir, topic, from, count, format);
     }
 
     private static Path directory(Path before, String word) throws MisusedException {
         if (before != null || word.startsWith("-")) {
-            throw new MisusedException("expected nothing more, got " + word);
+            throw new MisusedException("unexpected argument: " + word);
         }
         try {
             return Path.of(word);
         } catch (InvalidPathException refused) {
-            throw new MisusedException("expected a directory: " + refused.getMessage());
+            throw new MisusedException("invalid directory name: " + refused.getMessage());
         }
     }
 
     private static String next(Deque<String> left, String expected) throws MisusedException {
         if (left.isEmpty()) {
-            throw new MisusedException("expected " + expected + ", got nothing");
+            throw new MisusedException("missing " + expected);
         }
         return left.pop();
     }
@@ -105,7 +117,7 @@ record ToolArguments(Verb verb, Path dir, String topic, long from, long count, F
         } catch (NumberFormatException notOne) {
             // falls through to the refusal, which says the same of a negative one
         }
-        throw new MisusedException("expected a number from 0 on after " + option + ", got " + word);
+        throw new MisusedException(option + " must be a non-negative integer, got " + word);
     }
 
     private static <E extends Enum<E>> E choice(Class<E> type, String what, String word)
@@ -116,7 +128,7 @@ record ToolArguments(Verb verb, Path dir, String topic, long from, long count, F
             }
         }
         throw new MisusedException(
-                "expected %s to be one of %s, got %s"
+                "%s must be one of %s, got %s"
                         .formatted(
                                 what,
                                 List.of(type.getEnumConstants())

@@ -95,8 +95,9 @@ final class TopicScan {
                     file.path(),
                     0,
                     file.header() == null
-                            ? "expected a file's header; its entries cannot be told apart"
-                            : "expected a file's header; its first frame says the same, nothing is lost");
+                            ? "the file header is damaged, so the file's entries cannot be read"
+                            : "the file header is damaged, but can be rebuilt "
+                                    + "from the first frame; nothing is lost");
         }
         if (file.header() == null) {
             nextOffset = -1;
@@ -112,7 +113,7 @@ final class TopicScan {
                     });
             tellHoles(file, last, scan);
         } catch (NoSuchFileException gone) {
-            findings.note(file.path(), 0, "a file that its log removed while we looked");
+            findings.note(file.path(), 0, "the running log deleted this file during the scan");
             nextOffset = -1;
         }
     }
@@ -139,7 +140,8 @@ final class TopicScan {
             damaged(
                     file.path(),
                     0,
-                    "expected a file that starts at entry %d, found %d: what is between is missing"
+                    ("expected a file that starts at entry %d, found %d;"
+                                    + " the entries in between are missing")
                             .formatted(expected, found));
         }
     }
@@ -152,14 +154,14 @@ final class TopicScan {
             damaged(
                     file.path(),
                     hole.position(),
-                    "entries %d to %d are lost, up to byte %d"
+                    "entries %d to %d are lost; the damage extends to byte %d"
                             .formatted(hole.offset(), hole.endOffset() - 1, hole.end()));
         }
         if (last && topic.stream().sealed() && scan.garbageBytes() > 0) {
             damaged(
                     file.path(),
                     scan.end(),
-                    "entries from %d on, up to the file's end, are lost"
+                    "the entries from %d to the end of the file are lost"
                             .formatted(scan.nextOffset()));
         }
         nextOffset = scan.nextOffset();
@@ -172,7 +174,8 @@ final class TopicScan {
                 lost.position(),
                 (lost.torn()
                                 ? "topic %s: entry %d is torn or still being written"
-                                : "topic %s: a power cut took entries from %d on; they were never durable")
+                                : "topic %s: the entries starting at %d were lost in a"
+                                        + " power cut; they were never durable")
                         .formatted(topic.name(), next));
     }
 
@@ -182,7 +185,7 @@ final class TopicScan {
             damaged(
                     log.directoryOf(topic.stream()),
                     0,
-                    "expected the end that it was sealed at, %d, found %d"
+                    "sealed at offset %d, but its entries end at offset %d"
                             .formatted(topic.stream().endOffset(), end));
         }
     }

@@ -23,7 +23,11 @@ final class VerifyVerb {
         }
         log.cursors().run(topics, findings);
         for (Path unknown : log.leftovers()) {
-            findings.note(unknown, 0, "of no topic: deleted, or its making was cut short");
+            findings.note(
+                    unknown,
+                    0,
+                    "belongs to no topic; it is left over from a "
+                            + "deleted topic or an interrupted creation");
         }
         out.printf(
                 Locale.ROOT,

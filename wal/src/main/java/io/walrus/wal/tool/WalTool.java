@@ -11,48 +11,56 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Looks at a log's directory, as a command would: verify, dump, stats.
+ * Runs the {@code walrus wal} commands {@code verify}, {@code dump} and {@code stats} on a log
+ * directory.
  *
- * <p>Never writes, locks or repairs; a log that is open elsewhere may be looked at, and what is
- * printed is then a moment's picture. Blocks for as long as reading takes. Needs memory for the
- * largest entry, and for what only the journal has.
+ * <p>The tool never writes, locks or repairs files. You can run it on a log that is in use,
+ * although the output may miss concurrent changes. It blocks until it has finished reading. It
+ * needs enough memory for the largest entry and for the data that exists only in the journal.
  */
 public final class WalTool {
 
-    /** Nothing is damaged. */
+    /** The exit code when the command succeeded and found no damage. */
     public static final int FINE = 0;
 
-    /** The disk failed, or the log changed under the look. */
+    /** The exit code when the disk failed, or a running log changed too much to be read. */
     public static final int FAILED = 1;
 
-    /** Wrong use, no log, or one of a newer format. */
+    /**
+     * The exit code when the arguments are invalid, the directory is not a log, its format is too
+     * new, or the topic does not exist.
+     */
     public static final int MISUSED = 2;
 
-    /** Something is damaged; the output says what and where. */
+    /**
+     * The exit code when the log is damaged. The output gives the file and position of each
+     * finding.
+     */
     public static final int DAMAGED = 8;
 
     /**
-     * How a stream of the log is shown to a person, for programs that keep their own names and more
-     * than the user's bytes in a log.
+     * Describes how the tool displays a stream, which is a topic as the log stores it. This is
+     * useful if your program encodes information in topic names or adds a header to each payload.
      *
-     * @param topic what its user calls it
-     * @param part which part of the topic it holds, or an empty text if it is all there is
-     * @param payload makes what a user appended out of a stored payload; never fails, and shows
-     *     what it does not understand as it is
+     * @param topic the topic name to display
+     * @param part the part of that topic that the stream holds, or an empty string if it holds the
+     *     whole topic
+     * @param payload extracts the user's data from a stored payload. It must not throw, and must
+     *     return a payload that it does not recognize unchanged.
      */
     public record StreamWords(String topic, String part, UnaryOperator<ByteBuffer> payload) {
 
-        /** Of a log whose streams are its user's topics. */
+        /** Returns a description that displays a stream's name and payloads as they are stored. */
         public static StreamWords plain(String name) {
             return new StreamWords(name, "", UnaryOperator.identity());
         }
 
-        /** Whether somebody who asks for this name means the stream: a whole topic, or a part. */
+        /** Returns whether the name selects this stream, either by its topic or by its part. */
         boolean answerTo(String name) {
             return topic.equals(name) || toString().equals(name);
         }
 
-        /** One word for one stream, such as {@code orders/2}. */
+        /** Returns the display name of the stream, such as {@code orders} or {@code orders/2}. */
         @Override
         public String toString() {
             return part.isEmpty() ? topic : topic + "/" + part;
@@ -64,9 +72,10 @@ public final class WalTool {
     /**
      * Runs one command.
      *
-     * @param args a verb, a directory, options; none of them prints the usage
-     * @param out takes the result
-     * @param err takes what went wrong, and for dump and stats what is damaged
+     * @param args the command, followed by the directory and any options. {@code --help} prints the
+     *     usage.
+     * @param out receives the results, including the findings of {@code verify}
+     * @param err receives error messages, and the findings of {@code dump} and {@code stats}
      * @return the exit code: {@link #FINE}, {@link #FAILED}, {@link #MISUSED} or {@link #DAMAGED}
      */
     public static int run(String[] args, PrintStream out, PrintStream err) {
@@ -74,9 +83,10 @@ public final class WalTool {
     }
 
     /**
-     * The same for a log whose streams are not what its user calls topics.
+     * Runs one command like {@link #run(String[], PrintStream, PrintStream)}, but lets you control
+     * how topic names and payloads are displayed.
      *
-     * @param words says how to show a stream, by its name in the log
+     * @param words maps the name of a topic in the log to the way it is displayed
      */
     public static int run(
             String[] args, PrintStream out, PrintStream err, Function<String, StreamWords> words) {
@@ -126,14 +136,14 @@ public final class WalTool {
             List<Topic> topics = Topic.in(log.catalog(), words, only);
             if (topics.isEmpty() && only != null) {
                 throw new DirectoryCheck.NotThereException(
-                        "expected a topic of %s, found no %s"
+                        "the log in %s has no topic named %s"
                                 .formatted(arguments.dir(), EntryPrint.quoted(only)));
             }
             switch (arguments.verb()) {
                 case VERIFY -> VerifyVerb.run(log, topics, findings, out);
                 case DUMP -> new DumpVerb(arguments, out).run(log, topics, findings);
                 case STATS -> new StatsVerb(arguments, out).run(log, topics, findings);
-                default -> throw new IllegalStateException("a verb without a meaning");
+                default -> throw new IllegalStateException("unknown command");
             }
         }
         out.flush();

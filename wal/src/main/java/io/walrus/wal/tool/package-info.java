@@ -1,9 +1,9 @@
 /**
- * Tools that look at a log's directory without changing it: verify, dump, stats. They use the
- * engine's own recovery, whose repairs stay in memory.
+ * The {@code verify}, {@code dump} and {@code stats} commands, which inspect a log directory
+ * without changing it. {@link io.walrus.wal.tool.WalTool} is the entry point.
  *
- * <p>The command line calls in, on its own thread; the work blocks. A directory that is being
- * written may be looked at: what is found is then a moment's picture. Never: writes, locks or
- * repairs.
+ * <p>The commands run the log's own recovery, but keep its repairs in memory. They never write to
+ * the directory or lock it, so you can use them on a running log, although the output may miss
+ * concurrent changes. They block the calling thread.
  */
 package io.walrus.wal.tool;

@@ -142,7 +142,7 @@ final class Ring implements UringFile.Requests, Closeable {
         } catch (IOException | RuntimeException | Error refused) {
             close();
             throw new IllegalStateException(
-                    "the io_uring did not start", failure == null ? refused : failure);
+                    "could not start io_uring", failure == null ? refused : failure);
         }
     }
 
@@ -214,7 +214,7 @@ final class Ring implements UringFile.Requests, Closeable {
     private IOException refusal() {
         return failure == null
                 ? new IOException("the log was closed")
-                : new IOException("the io_uring has failed: " + failure, failure);
+                : new IOException("io_uring failed: " + failure, failure);
     }
 
     private boolean accepts(Runnable task) {

@@ -26,7 +26,9 @@ public final class Uring {
         } catch (RuntimeException | LinkageError refused) {
             throw new WalException(
                     WalException.Kind.IO,
-                    "IO_URING does not work here: " + reason(refused) + ", or choose AUTO",
+                    "IO_URING is not available: "
+                            + reason(refused)
+                            + ". Alternatively, use the AUTO backend",
                     refused);
         }
     }
@@ -47,12 +49,13 @@ public final class Uring {
             root = root.getCause();
         }
         if (isIncompatible(root)) {
-            return "expected one version of Netty between %s, found %s (%s): give all Netty jars the version that Vert.x 5 uses"
+            return ("all Netty jars must have the same version, between %s, but found %s "
+                            + "(%s); use the Netty version that Vert.x 5 depends on")
                     .formatted(NETTY_SUPPORTED, nettyVersions(), root);
         }
         if (isMissing(root)) {
-            return "expected netty-transport-native-io_uring for this processor on the class path,"
-                    + " found none: add it";
+            return "netty-transport-native-io_uring for this processor architecture "
+                    + "is not on the class path; add it as a dependency";
         }
         String message = Objects.toString(root.getMessage(), root.toString());
         return message + ": " + advice(root, message);
@@ -61,17 +64,18 @@ public final class Uring {
     /** Netty tells most causes apart by their messages only. */
     private static String advice(Throwable root, String message) {
         if (root instanceof UnsatisfiedLinkError) {
-            return "Netty's native library does not load; check that it fits this system and that"
-                    + " -Dio.netty.native.workdir names a directory without noexec";
+            return "Netty's native library could not be loaded; check that it "
+                    + "matches this system and that -Dio.netty.native.workdir names"
+                    + " a directory that is not mounted noexec";
         }
         if (message.contains("Only supported on Linux")) {
-            return "run on Linux";
+            return "io_uring requires Linux";
         }
         if (message.contains("failed to create io_uring")) {
-            return "the kernel or the container forbids it; look at"
-                    + " /proc/sys/kernel/io_uring_disabled and at the security profile";
+            return "the kernel or the container forbids io_uring; check "
+                    + "/proc/sys/kernel/io_uring_disabled and the security profile";
         }
-        return "correct that";
+        return "fix this error to use io_uring";
     }
 
     /** Netty is there, but lacks a class or a member that this library or Netty itself uses. */

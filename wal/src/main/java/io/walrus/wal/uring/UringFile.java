@@ -121,7 +121,7 @@ final class UringFile implements DiskFile {
     private int written(Request write, ByteBuffer bytes) throws IOException {
         int count = require("write", write);
         if (count == 0) {
-            throw new IOException(path + ": the system wrote nothing and gave no reason");
+            throw new IOException(path + ": the kernel wrote 0 bytes without reporting an error");
         }
         bytes.position(bytes.position() + count);
         return count;

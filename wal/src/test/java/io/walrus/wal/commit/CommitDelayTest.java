@@ -105,7 +105,7 @@ class CommitDelayTest {
         assertThat(asleep.yields()).isZero();
         assertThatThrownBy(() -> WalOptions.in(Path.of("log")).spin(Duration.ofMillis(11)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("expected spin: 0 to 10 ms, got PT0.011S");
+                .hasMessage("spin must be between 0 and 10 ms, got PT0.011S");
     }
 
     @Test

@@ -91,7 +91,7 @@ class DirectoryLockTest {
         disk.createDirectories(DIR);
         disk.put(FORMAT, DirectoryFormat.bytesOf(2, 5).array());
         disk.put(DIR.resolve("catalog.log"), new byte[] {1, 2, 3});
-        assertRefused(Kind.NEWER_VERSION, "found format 2", options);
+        assertRefused(Kind.NEWER_VERSION, "has format 2", options);
     }
 
     @ParameterizedTest
@@ -156,7 +156,7 @@ class DirectoryLockTest {
         byte[] good = disk.files().get(FORMAT);
         for (int length = 0; length < 32; length++) {
             disk.put(FORMAT, Arrays.copyOf(good, length));
-            assertRefused(Kind.DAMAGED, "a log's mark", options);
+            assertRefused(Kind.DAMAGED, "the format file is damaged", options);
         }
     }
 

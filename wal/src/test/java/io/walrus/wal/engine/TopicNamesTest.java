@@ -37,7 +37,7 @@ class TopicNamesTest {
     void aNameMayBeAsLongAsTheLimitAndNotLonger() {
         assertThat(TopicNames.check("x".repeat(128), 128)).hasSize(128);
         assertThatThrownBy(() -> TopicNames.check("x".repeat(129), 128))
-                .hasMessageContaining("of 129 characters");
+                .hasMessageContaining("(129 characters)");
     }
 
     @Test

@@ -52,7 +52,7 @@ class WindowsDirectoryTest {
     @ParameterizedTest
     @ValueSource(strings = {"con", "NUL", "Aux.orders", "com1", "orders."})
     void refusesANamespaceThatWindowsReserves(String namespace) {
-        assertRefused(namespace, Kind.ILLEGAL_NAME, "that this system allows");
+        assertRefused(namespace, Kind.ILLEGAL_NAME, "not a valid directory name on this system");
         assertThat(disk.exists(dir)).isFalse();
     }
 
@@ -61,12 +61,12 @@ class WindowsDirectoryTest {
         take("console");
         take("console");
 
-        assertRefused("Console", Kind.ILLEGAL_NAME, "differs from console in more than case");
+        assertRefused("Console", Kind.ILLEGAL_NAME, "differs from console only in case");
     }
 
     @Test
     void refusesANamespaceThatWouldBeTheJournalOfItsParent() {
-        assertRefused("Journal", Kind.ILLEGAL_NAME, "differs from journal in more than case");
+        assertRefused("Journal", Kind.ILLEGAL_NAME, "differs from journal only in case");
     }
 
     @Test
@@ -74,6 +74,6 @@ class WindowsDirectoryTest {
         Files.createDirectories(dir.resolve("Journal"));
         take("Journal");
 
-        assertRefused("", Kind.FOREIGN, "found Journal");
+        assertRefused("", Kind.FOREIGN, "contains Journal");
     }
 }

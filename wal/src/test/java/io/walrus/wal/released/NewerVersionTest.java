@@ -56,8 +56,8 @@ class NewerVersionTest {
         assertThat(refused).as("the refusal of %s", name).isNotNull();
         assertThat(refused.kind()).isEqualTo(WalException.Kind.NEWER_VERSION);
         assertThat(refused)
-                .hasMessageContaining("expected a log of format 1, found format 99 in " + dir)
-                .hasMessageContaining("use the version that wrote it");
+                .hasMessageContaining(dir + " has format 99, but this version reads only format 1")
+                .hasMessageContaining("Use the version of Walrus that wrote it");
         assertThat(contents()).isEqualTo(before);
     }
 

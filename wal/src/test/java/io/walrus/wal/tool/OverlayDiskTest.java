@@ -122,7 +122,7 @@ class OverlayDiskTest {
                     .containsExactly('x', -1, -1, 'x');
         }
         assertThat(told.toString(StandardCharsets.UTF_8))
-                .startsWith("DAMAGED file at byte 0: the disk cannot read it")
+                .startsWith("DAMAGED file at byte 0: cannot read the file")
                 .hasLineCount(1);
     }
 }

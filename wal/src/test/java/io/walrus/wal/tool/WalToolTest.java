@@ -33,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -208,7 +209,7 @@ class WalToolTest {
         assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
         assertThat(out)
                 .contains(
-                        "DAMAGED streams/0000000000000001/00000001.log at byte 64: topic orders: entries 0 to 0 are lost, up to byte 120")
+                        "DAMAGED streams/0000000000000001/00000001.log at byte 64: topic orders: entries 0 to 0 are lost; the damage extends to byte 120")
                 .contains("1 DAMAGED place");
         assertThat(run("dump", log(), "--topic", "orders")).isEqualTo(WalTool.DAMAGED);
         assertThat(out.lines()).hasSize(3);
@@ -218,7 +219,7 @@ class WalToolTest {
     void aDamagedFileHeaderIsNamedAndItsEntriesAreShown() throws IOException {
         flip(file("0000000000000001/00000001.log"), 12);
         assertThat(run("dump", log(), "--topic", "orders")).isEqualTo(WalTool.DAMAGED);
-        assertThat(err).contains("expected a file's header; its first frame says the same");
+        assertThat(err).contains("the file header is damaged, but can be rebuilt");
         assertThat(out.lines()).hasSize(4);
     }
 
@@ -254,7 +255,8 @@ class WalToolTest {
         Arrays.fill(bytes, 64, bytes.length, (byte) 0);
         Files.write(file, bytes);
         assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
-        assertThat(out).contains("topic sealed: entries 0 to 0 are lost, up to byte 128");
+        assertThat(out)
+                .contains("topic sealed: entries 0 to 0 are lost; the damage extends to byte 128");
     }
 
     @Test
@@ -273,8 +275,8 @@ class WalToolTest {
         flip(cursors, 64 + 32 + 9);
         assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
         assertThat(out)
-                .contains("DAMAGED catalog.log at byte 128: one of two copies")
-                .contains("DAMAGED format.walrus at byte 0: one of two copies")
+                .contains("DAMAGED catalog.log at byte 128: one of the two copies")
+                .contains("DAMAGED format.walrus at byte 0: one of the two copies")
                 .contains("DAMAGED cursors.dat at byte 64: topic orders, cursor \"\"")
                 .contains("5 whole entries");
     }
@@ -304,7 +306,7 @@ class WalToolTest {
                 assertThat(run(disk, "verify", log())).isEqualTo(WalTool.DAMAGED);
                 assertThat(out)
                         .containsPattern(
-                                "DAMAGED " + hurt + " at byte \\d+: .*the disk cannot read")
+                                "DAMAGED " + hurt + " at byte \\d+: .*cannot read the file")
                         .contains("3 topics");
             }
         }
@@ -375,22 +377,23 @@ class WalToolTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "",
-                "verify",
-                "explode X",
-                "verify X Y",
-                "dump X --from",
-                "dump X --from -1",
-                "dump X --from ten",
-                "dump X --format xml",
-                "dump X --colour"
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "'' | missing a command (verify, dump or stats)",
+                "verify | missing a log directory",
+                "explode X | the command must be one of [verify, dump, stats], got explode",
+                "verify X Y | unexpected argument: Y",
+                "dump X --from | missing an offset after --from",
+                "dump X --from -1 | --from must be a non-negative integer, got -1",
+                "dump X --from ten | --from must be a non-negative integer, got ten",
+                "dump X --format xml | --format must be one of [text, hex, json], got xml",
+                "dump X --colour | unexpected argument: --colour"
             })
-    void wrongUseExplainsItself(String line) {
+    void wrongUseExplainsItself(String line, String message) {
         assertThat(run(line.isEmpty() ? new String[0] : line.split(" ")))
                 .isEqualTo(WalTool.MISUSED);
-        assertThat(err).startsWith("expected ").contains("usage: walrus wal verify DIR");
+        assertThat(err).startsWith(message).contains("usage: walrus wal verify DIR");
         assertThat(out).isEmpty();
     }
 
@@ -406,8 +409,8 @@ class WalToolTest {
     void aDirectoryThatIsNoLogIsSaidToBeNone() {
         assertThat(run("verify", dir.toString())).isEqualTo(WalTool.MISUSED);
         assertThat(err)
-                .startsWith("expected a log's directory, found no format.walrus")
-                .endsWith("; there is one in " + log() + "\n");
+                .startsWith(dir + " is not a log directory, because it has no format.walrus")
+                .endsWith("; there is a log in " + log() + "\n");
     }
 
     @ParameterizedTest
@@ -415,13 +418,14 @@ class WalToolTest {
     void aFileOrNothingIsSaidToBeNoLogAsWell(String name) {
         Path there = dir.resolve(name);
         assertThat(run("verify", there.toString())).isEqualTo(WalTool.MISUSED);
-        assertThat(err).endsWith("found no format.walrus in " + there + "\n");
+        assertThat(err)
+                .isEqualTo(there + " is not a log directory, because it has no format.walrus\n");
     }
 
     @Test
     void atopicThatIsNotThereIsSaidNotToBe() {
         assertThat(run("dump", log(), "--topic", "no\u001bne")).isEqualTo(WalTool.MISUSED);
-        assertThat(err).contains("found no \"no\\u001bne\"");
+        assertThat(err).contains("has no topic named \"no\\u001bne\"");
     }
 
     @Test
@@ -429,6 +433,6 @@ class WalToolTest {
         Files.write(
                 file("format.walrus"), io.walrus.wal.format.DirectoryFormat.bytesOf(2, 0).array());
         assertThat(run("verify", log())).isEqualTo(WalTool.MISUSED);
-        assertThat(err).contains("found format 2");
+        assertThat(err).contains("has format 2");
     }
 }

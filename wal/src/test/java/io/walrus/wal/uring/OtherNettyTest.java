@@ -98,7 +98,7 @@ class OtherNettyTest {
                                         .contains(
                                                 "between 4.2.13 and",
                                                 "NoSuchMethodError: " + method,
-                                                "give all Netty jars"));
+                                                "use the Netty version that Vert.x 5 depends on"));
     }
 
     @Test

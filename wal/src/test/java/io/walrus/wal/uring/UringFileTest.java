@@ -79,7 +79,7 @@ final class UringFileTest {
         answers(0);
         assertThatThrownBy(() -> file.write(0, ByteBuffer.allocate(1)))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("x.log: the system wrote nothing");
+                .hasMessageContaining("x.log: the kernel wrote 0 bytes");
     }
 
     @Test

@@ -18,9 +18,9 @@ class UringRefusalTest {
     @Test
     void onlyARefusedRingBlamesTheKernel() {
         assertThat(reason(new IllegalStateException("Only supported on Linux")))
-                .endsWith("run on Linux");
+                .endsWith("io_uring requires Linux");
         assertThat(reason(new UnsatisfiedLinkError("failed to map segment")))
-                .contains("native library does not load")
+                .contains("native library could not be loaded")
                 .doesNotContain("kernel");
         assertThat(reason(new UnsupportedOperationException("Unsafe is not supported")))
                 .doesNotContain("kernel");
@@ -28,7 +28,7 @@ class UringRefusalTest {
                         reason(
                                 new RuntimeException(
                                         "failed to create io_uring ring fd: Operation not permitted")))
-                .contains("the kernel or the container forbids it");
+                .contains("the kernel or the container forbids io_uring");
     }
 
     @Test
@@ -42,9 +42,9 @@ class UringRefusalTest {
             assertThatThrownBy(() -> open.invoke(null, dir))
                     .cause()
                     .hasMessageContainingAll(
-                            "IO_URING does not work here",
+                            "IO_URING is not available",
                             "netty-transport-native-io_uring",
-                            "choose AUTO");
+                            "use the AUTO backend");
         }
         assertThat(dir).isEmptyDirectory();
     }

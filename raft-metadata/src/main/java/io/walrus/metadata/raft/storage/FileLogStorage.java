@@ -95,7 +95,7 @@ public final class FileLogStorage implements LogStorage {
                 Files.createDirectories(directory);
                 openFiles();
             } catch (IOException e) {
-                throw new MetadataStartException("the log cannot be opened: " + e.getMessage(), e);
+                throw new MetadataStartException("cannot open the Raft log: " + e.getMessage(), e);
             } finally {
                 closeQuietly();
                 failure = null;
@@ -113,7 +113,7 @@ public final class FileLogStorage implements LogStorage {
                 loadConfigurations(options.getConfigurationManager());
                 return true;
             } catch (IOException | RuntimeException e) {
-                fail("opening the log", e);
+                fail("open the Raft log", e);
                 closeQuietly();
                 return false;
             }
@@ -187,7 +187,7 @@ public final class FileLogStorage implements LogStorage {
                 }
                 return entry;
             } catch (IOException e) {
-                fail("reading entry " + index, e);
+                fail("read Raft entry " + index, e);
                 return null;
             }
         }
@@ -215,7 +215,7 @@ public final class FileLogStorage implements LogStorage {
             if (index != nextIndex()) {
                 LOG.log(
                         System.Logger.Level.ERROR,
-                        "expected entry {0}, found {1}: refused",
+                        "Refused to append Raft entry {1}, because the next entry must be {0}",
                         nextIndex(),
                         index);
                 return 0;
@@ -279,7 +279,7 @@ public final class FileLogStorage implements LogStorage {
             replay(file, file.append(frame));
             return true;
         } catch (IOException | RuntimeException e) {
-            fail("writing the log", e);
+            fail("write the Raft log", e);
             return false;
         }
     }
@@ -329,7 +329,7 @@ public final class FileLogStorage implements LogStorage {
             lock.wait(ROOM_LOOK_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for room on the disk", e);
+            throw new IOException("interrupted while waiting for disk space", e);
         }
     }
 
@@ -338,8 +338,8 @@ public final class FileLogStorage implements LogStorage {
             waitsForRoom = true;
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "no room for the log of the metadata in {0} ({1}): make room; this member waits,"
-                            + " and goes on by itself",
+                    "No space left for the Raft log in {0} ({1}). Free some disk "
+                            + "space, and this member will resume automatically",
                     directory,
                     full.getMessage());
         }
@@ -350,7 +350,7 @@ public final class FileLogStorage implements LogStorage {
             waitsForRoom = false;
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "there is room again in {0}: this member goes on",
+                    "Disk space is available again in {0}, so this member has resumed",
                     directory);
         }
     }
@@ -359,7 +359,7 @@ public final class FileLogStorage implements LogStorage {
         try {
             return whenThereIsRoom(this::startFile);
         } catch (IOException e) {
-            fail("starting a new log file", e);
+            fail("start a new Raft log file", e);
             return false;
         }
     }
@@ -377,7 +377,7 @@ public final class FileLogStorage implements LogStorage {
             }
             return true;
         } catch (IOException e) {
-            fail("deleting old log files", e);
+            fail("delete old Raft log files", e);
             return false;
         }
     }
@@ -408,7 +408,8 @@ public final class FileLogStorage implements LogStorage {
             throw new LogDamagedException(
                     path,
                     0,
-                    "the file before it is missing, the last one is " + files.getLast().path);
+                    "the previous file is missing; the last file before the gap is "
+                            + files.getLast().path);
         }
         LogFile.Opened opened = LogFile.open(path, number, newest, isReadOnly);
         if (opened == null) {
@@ -424,9 +425,9 @@ public final class FileLogStorage implements LogStorage {
             throw new LogDamagedException(
                     path,
                     0,
-                    "it starts at entry "
+                    "the file starts at entry "
                             + opened.nextIndex()
-                            + ", the file before it ends at "
+                            + ", but the previous file ends at entry "
                             + (nextIndex() - 1));
         }
         files.addLast(opened.file());
@@ -499,10 +500,13 @@ public final class FileLogStorage implements LogStorage {
         return Long.parseLong(path.getFileName().toString().substring(0, 12));
     }
 
-    private void fail(String doing, Throwable cause) {
+    private void fail(String action, Throwable cause) {
         if (failure == null) {
             failure = cause;
-            LOG.log(System.Logger.Level.ERROR, doing + " failed; this member stops", cause);
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    "Cannot " + action + ", so this member is stopping",
+                    cause);
             onFailure.accept(cause);
         }
     }
@@ -516,12 +520,12 @@ public final class FileLogStorage implements LogStorage {
                 }
                 file.close();
             } catch (IOException e) {
-                LOG.log(System.Logger.Level.WARNING, "closing {0} failed: {1}", file.path, e);
+                LOG.log(System.Logger.Level.WARNING, "Cannot close {0}: {1}", file.path, e);
             }
         }
         files.clear();
         if (failure == null) {
-            failure = new IOException("the log is closed");
+            failure = new IOException("the Raft log is closed");
         }
     }
 }

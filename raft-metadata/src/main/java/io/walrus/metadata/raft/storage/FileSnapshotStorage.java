@@ -49,7 +49,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
             Files.createDirectories(snapshots);
         } catch (IOException e) {
             throw new MetadataStartException(
-                    "the snapshots cannot be opened: " + e.getMessage(), e);
+                    "cannot open the Raft snapshots: " + e.getMessage(), e);
         }
     }
 
@@ -61,7 +61,10 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
             }
             return true;
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.DEBUG, "no reserve for a snapshot: {0}", e.toString());
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Cannot reserve disk space for a snapshot: {0}",
+                    e.toString());
             giveReserve();
             return false;
         }
@@ -71,7 +74,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
         try {
             return Files.deleteIfExists(reserve);
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot remove {0}: {1}", reserve, e.toString());
+            LOG.log(System.Logger.Level.WARNING, "Cannot delete {0}: {1}", reserve, e.toString());
             return false;
         }
     }
@@ -154,7 +157,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
             }
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "a snapshot of another member was not taken over, it is sent again: {0}",
+                    "Cannot copy a snapshot from another member, which will send it again: {0}",
                     copier.getErrorMsg());
             boolean isOfTheDisk = copier.getCode() == RaftError.EIO.getNumber();
             setError(

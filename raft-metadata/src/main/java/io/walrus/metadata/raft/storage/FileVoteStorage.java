@@ -148,7 +148,10 @@ public final class FileVoteStorage implements RaftMetaStorage {
             try {
                 DurableFile.write(reserve, new byte[RESERVE_BYTES]);
             } catch (IOException e) {
-                LOG.log(System.Logger.Level.DEBUG, "no reserve for the vote: {0}", e.toString());
+                LOG.log(
+                        System.Logger.Level.DEBUG,
+                        "Cannot reserve disk space for the vote file: {0}",
+                        e.toString());
             }
         }
     }
@@ -157,16 +160,18 @@ public final class FileVoteStorage implements RaftMetaStorage {
         String content = Files.readString(file);
         List<String> words = List.of(content.strip().split(" "));
         if (words.size() != 4 || !words.get(0).equals(FORMAT)) {
-            throw new LogDamagedException(file, 0, "it is no vote of this format");
+            throw new LogDamagedException(
+                    file, 0, "the file does not contain a vote in the expected format");
         }
         String line = String.join(" ", words.subList(0, 3));
         if (!checksum(line.getBytes(StandardCharsets.UTF_8)).equals(words.get(3))) {
-            throw new LogDamagedException(file, 0, "its checksum is wrong");
+            throw new LogDamagedException(file, 0, "the checksum does not match");
         }
         term = Long.parseLong(words.get(1));
         votedFor = new PeerId();
         if (!words.get(2).equals("-") && !votedFor.parse(words.get(2))) {
-            throw new LogDamagedException(file, 0, "it names no peer: " + words.get(2));
+            throw new LogDamagedException(
+                    file, 0, "the vote names an invalid peer: " + words.get(2));
         }
     }
 

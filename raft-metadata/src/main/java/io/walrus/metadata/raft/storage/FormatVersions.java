@@ -57,7 +57,7 @@ public final class FormatVersions {
         } catch (IOException | UncheckedIOException e) {
             LOG.log(
                     System.Logger.Level.DEBUG,
-                    "the start will say what is wrong with {0}: {1}",
+                    "Cannot check the format versions in {0}, so any error is left for startup to report: {1}",
                     directory,
                     e);
         }
@@ -95,7 +95,8 @@ public final class FormatVersions {
 
     private static MetadataStartException newer(Path file, String found, int known) {
         return new MetadataStartException(
-                "%s has format %s, and this release reads format %d at most: start the release that wrote it. Nothing was changed"
+                ("%s has format %s, but this release only reads formats up to %d. "
+                                + "Nothing was changed. Start the release that wrote it")
                         .formatted(file, found, known));
     }
 }

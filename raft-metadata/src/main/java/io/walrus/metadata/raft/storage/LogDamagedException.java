@@ -13,11 +13,11 @@ final class LogDamagedException extends IOException {
     LogDamagedException(Path file, long position, String found) {
         super(
                 file
-                        + " at position "
+                        + " at byte "
                         + position
                         + ": "
                         + found
-                        + ". Nothing was changed. Put the file back from a copy, or empty the directory and join the"
-                        + " cluster again as a new store");
+                        + ". Nothing was changed. Restore the file from a backup, or empty "
+                        + "the directory and rejoin the cluster as a new store");
     }
 }

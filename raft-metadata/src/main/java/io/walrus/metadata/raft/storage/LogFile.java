@@ -75,7 +75,7 @@ public final class LogFile {
                 ByteBuffer.wrap(content, 0, Math.min(content.length, LogFormat.HEADER_BYTES));
         if (LogFormat.isOtherVersion(header)) {
             throw new LogDamagedException(
-                    path, 0, "a newer release wrote this file; start that release again");
+                    path, 0, "a newer release wrote this file; start that release instead");
         }
         long nextIndex = LogFormat.nextIndexOf(header, number);
         if (nextIndex < 0) {
@@ -83,7 +83,7 @@ public final class LogFile {
             if (neverUsed) {
                 return null;
             }
-            throw new LogDamagedException(path, 0, "its header is damaged");
+            throw new LogDamagedException(path, 0, "the file header is damaged");
         }
         RandomAccessFile file = new RandomAccessFile(path.toFile(), isReadOnly ? "r" : "rw");
         LogFile opened = new LogFile(number, path, file, LogFormat.HEADER_BYTES);
@@ -134,7 +134,9 @@ public final class LogFile {
         for (int at = (int) endPosition + 1; at < content.length; at++) {
             if (LogFormat.frameAt(content, at, number) != null) {
                 throw new LogDamagedException(
-                        path, endPosition, "a frame is damaged, and whole ones follow at " + at);
+                        path,
+                        endPosition,
+                        "a frame is damaged, and intact frames follow at byte " + at);
             }
         }
         if (!newest) {
@@ -147,7 +149,7 @@ public final class LogFile {
         System.getLogger(LogFile.class.getName())
                 .log(
                         System.Logger.Level.WARNING,
-                        "cut a torn last write of {0} bytes at {1} of {2}: it was never acknowledged",
+                        "Removed a torn write of {0} bytes at byte {1} of {2}; it was never acknowledged",
                         content.length - endPosition,
                         endPosition,
                         path);
@@ -200,7 +202,8 @@ public final class LogFile {
         file.seek(entry.position());
         file.readFully(bytes);
         if (LogFormat.crc(bytes, 0, bytes.length) != entry.crc()) {
-            throw new LogDamagedException(path, entry.position(), "an entry's checksum is wrong");
+            throw new LogDamagedException(
+                    path, entry.position(), "the checksum of an entry does not match");
         }
         return bytes;
     }

@@ -83,7 +83,7 @@ public final class LogFormat {
         }
         if (bytes > FRAME_BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "a frame is at most " + FRAME_BYTES_MAX + " bytes, found " + bytes);
+                    "a frame must be at most " + FRAME_BYTES_MAX + " bytes, got " + bytes);
         }
         ByteBuffer frame = ByteBuffer.allocate(bytes);
         frame.position(8);

@@ -287,7 +287,7 @@ public final class MemberDirectory implements AutoCloseable {
                 channel.close();
             } catch (IOException e) {
                 System.getLogger(MemberDirectory.class.getName())
-                        .log(System.Logger.Level.WARNING, "closing a lock file failed", e);
+                        .log(System.Logger.Level.WARNING, "Cannot close a lock file", e);
             }
         }
     }

@@ -50,11 +50,13 @@ public final class StateFile {
                         && words[1].equals(Integer.toString(content.length - jsonAt));
         if (!isWhole) {
             throw new LogDamagedException(
-                    file, 0, "expected a whole " + FORMAT + ", found " + content.length + " bytes");
+                    file,
+                    0,
+                    "expected a complete " + FORMAT + " file, found " + content.length + " bytes");
         }
         String crc = Integer.toHexString(LogFormat.crc(content, jsonAt, content.length - jsonAt));
         if (!crc.equals(words[2])) {
-            throw new LogDamagedException(file, jsonAt, "its checksum is wrong");
+            throw new LogDamagedException(file, jsonAt, "the checksum does not match");
         }
         return codec.decodeState(Arrays.copyOfRange(content, jsonAt, content.length));
     }

@@ -89,7 +89,8 @@ public final class StoreFiles {
             return read(file, name, type);
         } catch (IOException | MetadataFormatException e) {
             throw new MetadataStartException(
-                    "cannot read %s: %s; put it back from a copy, or empty the directory and join as a new store"
+                    ("cannot read %s: %s; restore the file from a backup, or empty the"
+                                    + " directory and rejoin the cluster as a new store")
                             .formatted(directory.resolve(file), e.getMessage()),
                     e);
         }

@@ -90,7 +90,7 @@ public record StoredMetadata(
                         .build());
         table.addFile(StateFile.NAME, LocalFileMeta.getDefaultInstance());
         if (!table.saveToFile(snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE).toString())) {
-            throw new IOException("cannot write the description of " + snapshot);
+            throw new IOException("cannot write the metadata file of the snapshot " + snapshot);
         }
         Path log = Files.createDirectories(directory.resolve(MemberDirectory.LOG));
         LogFile.create(log, 1, index + 1).close();

@@ -203,7 +203,7 @@ final class FileLogStorageTest {
         assertThat(failures).hasSize(1);
         assertThat(failures.get(0))
                 .isInstanceOf(LogDamagedException.class)
-                .hasMessageContaining("position");
+                .hasMessageContaining("at byte");
         assertThat(Files.readAllBytes(file)).isEqualTo(before);
     }
 
