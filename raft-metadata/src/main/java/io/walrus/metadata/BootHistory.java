@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The boots that a data directory has been through, which distinguish it from an old copy.
+ * The boot numbers that a data directory has used, which distinguish it from an old copy.
  *
- * <p>Boot numbers grow by a random step. A restored copy therefore takes other numbers than the
- * original did, and its history lacks the boots that the original had after the copy was made.
+ * <p>Boot numbers grow by a random step. A restored copy therefore chooses different numbers from
+ * the original, and its history lacks the boots that the original had after the copy was made.
  *
  * @param floor every boot up to this one counts as part of the history; 0 for a new store
- * @param recent the boots since then, in ascending order
+ * @param recent the later boots, in ascending order
  */
 public record BootHistory(long floor, List<Long> recent) {
 
@@ -32,7 +32,7 @@ public record BootHistory(long floor, List<Long> recent) {
         recent = List.copyOf(recent);
     }
 
-    /** The history of a directory of which only the latest boot is known. */
+    /** Returns the history of a directory for which only the latest boot is known. */
     public static BootHistory upTo(long boot) {
         return new BootHistory(boot, List.of());
     }
@@ -54,8 +54,8 @@ public record BootHistory(long floor, List<Long> recent) {
     }
 
     /**
-     * Returns the history once the cluster has registered the current boot. The last few boots stay
-     * listed, because an old copy may get itself registered by members that know no better.
+     * Returns the history after the cluster has registered the current boot. The last few boots
+     * stay listed, because members that are out of date may register an old copy.
      */
     public BootHistory registered() {
         int dropped = recent.size() - KEPT_WHEN_REGISTERED;
@@ -64,14 +64,15 @@ public record BootHistory(long floor, List<Long> recent) {
                 : new BootHistory(recent.get(dropped - 1), recent.subList(dropped, recent.size()));
     }
 
-    /** Returns whether this directory has been through that boot of its store. */
+    /** Returns whether the given boot is part of this history. */
     public boolean includes(long boot) {
         return boot <= floor || recent.contains(boot);
     }
 
     /**
-     * Returns whether a directory with this history and that store id continues the run that the
-     * cluster has registered. If it has the same store id and does not, it is an old copy.
+     * Returns whether a directory with this history and the given store id continues the run that
+     * the cluster has registered. A directory that has the registered store id but does not
+     * continue that run is an old copy.
      */
     public boolean descendsFrom(NodeMetadata registered, String storeId) {
         return registered.storeId().equals(storeId) && includes(registered.boot());

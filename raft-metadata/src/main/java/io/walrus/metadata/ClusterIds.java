@@ -4,8 +4,9 @@ import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
 /**
- * The id of a cluster that was recovered from a surviving node extends the id of the lost cluster.
- * Every member, also one that joins later, can therefore recognise the former members.
+ * Derives and compares the ids of recovered clusters. The id of a cluster that was recovered from a
+ * surviving node extends the id of the lost cluster, so every member, including one that joins
+ * later, can recognise the former members.
  */
 public final class ClusterIds {
     private static final String SEPARATOR = "_";

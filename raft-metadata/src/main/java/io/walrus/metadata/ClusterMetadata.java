@@ -12,26 +12,29 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * Everything the cluster agrees on, as one immutable value.
+ * The replicated state of the cluster, as one immutable value.
  *
- * <p>Any thread may read it. {@link #apply(Proposal)} is a pure function: no IO, no clock, no
- * randomness; the same proposals in the same order lead to an equal value on every node. The next
- * value shares with this one all that is equal, so that a command costs the same with many topics.
+ * <p>Instances are thread-safe. {@link #apply(Proposal)} is a pure function that uses no I/O, clock
+ * or randomness, so the same proposals in the same order produce an equal value on every node. Each
+ * value shares its unchanged parts with the previous one, which keeps commands cheap in a cluster
+ * with many topics.
  *
- * @param clusterId identity of the cluster; empty until it is founded
- * @param version how many commands were applied, refused ones included
- * @param replicationFactor how many replicas a segment is to have, as far as there are nodes
- * @param ackQuorum how many replicas acknowledge an entry where a segment has that many
- * @param lastInitialLeader first leader of the newest topic, where the rotation goes on; 0 at first
- * @param epochFloor every new topic starts above this epoch, so that a topic deleted and created
- *     again never sees an old epoch
- * @param nodes the registered nodes by id
- * @param draining ids of registered nodes that want to be given nothing new in this boot of theirs
- * @param topics the topics by name
- * @param proposals what became of each node's last proposals
- * @param featureLevel the highest {@link FeatureLevel} that any command needed so far: a member
- *     that does not understand it cannot read the cluster's log
- * @param retention how much is kept of topics that say nothing themselves
+ * @param clusterId the id of the cluster; empty until the cluster is founded
+ * @param version the number of commands applied, including refused ones
+ * @param replicationFactor the target number of replicas per segment, if there are enough nodes
+ * @param ackQuorum the number of replicas that must store an entry before it is acknowledged, if
+ *     the segment has that many
+ * @param lastInitialLeader the first leader of the newest topic, from which the rotation continues;
+ *     initially 0
+ * @param epochFloor the epoch above which every new topic starts, so that a recreated topic never
+ *     reuses an epoch
+ * @param nodes the registered nodes, by id
+ * @param draining the ids of the nodes that accept no new segments during their current boot
+ * @param topics the topics, by name
+ * @param proposals the outcomes of each node's most recent proposals
+ * @param featureLevel the highest {@link FeatureLevel} that any command has required; a member that
+ *     does not support it cannot read the cluster's log
+ * @param retention the retention rule for topics that have no rule of their own
  */
 public record ClusterMetadata(
         String clusterId,
@@ -47,10 +50,10 @@ public record ClusterMetadata(
         int featureLevel,
         RetentionRule retention) {
 
-    /** The most replicas of a segment. */
+    /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
 
-    /** A state that has seen nothing. */
+    /** The state before any command has been applied. */
     public static final ClusterMetadata EMPTY =
             new ClusterMetadata(
                     "",
@@ -64,7 +67,7 @@ public record ClusterMetadata(
                     Collections.emptySortedMap(),
                     Collections.emptySortedMap());
 
-    /** A state that uses nothing beyond the first release. */
+    /** Creates a state that uses only the features of the first release. */
     public ClusterMetadata(
             String clusterId,
             long version,
@@ -128,7 +131,7 @@ public record ClusterMetadata(
         return TreePSet.from(draining).minus(id);
     }
 
-    /** The segments that may have entries which only this store of this node has. */
+    /** Returns the segments that may contain entries held only by the given store. */
     public List<SegmentId> onlyAt(int nodeId, String storeId) {
         return topics.values().stream()
                 .flatMap(
@@ -142,17 +145,27 @@ public record ClusterMetadata(
                 .toList();
     }
 
-    /** How many replicas the topic's next segment is to have: never more than there are nodes. */
+    /**
+     * Returns the target number of replicas for the topic's next segment, limited to the number of
+     * nodes.
+     */
     public int replicasOf(TopicMetadata topic) {
         return replicasOf(topic.replicas());
     }
 
-    /** The same for a topic that asks for so many; 0: for what the cluster says. */
+    /**
+     * Returns the target number of replicas for a topic that requests {@code asked} replicas,
+     * limited to the number of nodes. Pass 0 for the cluster default.
+     */
     public int replicasOf(int asked) {
         return Math.min(nodes.size(), asked > 0 ? asked : replicationFactor);
     }
 
-    /** The number of replicas that a new topic asks for: a group's follows its topic; else 0. */
+    /**
+     * Returns the number of replicas that a new topic requests. A topic that stores a group's state
+     * inherits the setting of the topic that the group reads. Any other topic gets 0, the cluster
+     * default.
+     */
     public int inheritedReplicas(String name) {
         return GroupTopic.of(name)
                 .flatMap(
@@ -164,20 +177,23 @@ public record ClusterMetadata(
                 .orElse(0);
     }
 
-    /** How much is kept of that topic. */
+    /** Returns the retention rule that applies to the topic. */
     public RetentionRule retentionOf(TopicMetadata topic) {
         return topic.retention().orElse(retention);
     }
 
-    /** The refusal that a command would get if it were applied now; empty if it would be done. */
+    /**
+     * Returns the refusal that the command would get if it were applied now, or empty if it would
+     * succeed.
+     */
     public Optional<Outcome> refusalOf(MetadataCommand command) {
         return Optional.of(Commands.apply(this, command).outcome())
                 .filter(outcome -> !outcome.isApplied());
     }
 
     /**
-     * The next state and what became of the proposal. A proposal that was applied before changes
-     * nothing and gets its first outcome again.
+     * Applies a proposal and returns the next state and the outcome. A proposal that has already
+     * been applied changes nothing and gets its original outcome.
      */
     public Transition apply(Proposal proposal) {
         ProposalId id = proposal.id();
@@ -201,15 +217,16 @@ public record ClusterMetadata(
     }
 
     /**
-     * The next state and what became of the command; a refused command only counts the version on.
+     * Applies a command and returns the next state and the outcome. A refused command only
+     * increments the version.
      */
     public Transition apply(MetadataCommand command) {
         return Commands.apply(behind(command), command);
     }
 
     /**
-     * What became of a proposal, if this state has seen it; it remembers the last {@value
-     * ProposalHistory#OUTCOMES_MAX} of each node.
+     * Returns the outcome of a proposal, if this state has seen it. The state remembers the last
+     * {@value ProposalHistory#OUTCOMES_MAX} proposals of each node.
      */
     public Optional<Outcome> outcomeOf(ProposalId id) {
         ProposalHistory history = proposals.get(id.nodeId());
@@ -220,7 +237,7 @@ public record ClusterMetadata(
         return Optional.ofNullable(nodes.get(id));
     }
 
-    /** Whether the node wants to be given nothing new. */
+    /** Returns whether the node is draining, and so accepts no new segments. */
     public boolean isDraining(int id) {
         return draining.contains(id);
     }
@@ -233,7 +250,7 @@ public record ClusterMetadata(
         return topic(id.topic()).flatMap(topic -> topic.segment(id.number()));
     }
 
-    /** The next state of the cluster, and what became of the command that led there. */
+    /** The next state of the cluster, and the outcome of the command that produced it. */
     public record Transition(ClusterMetadata next, Outcome outcome) {}
 
     /** After one command more, whatever becomes of it: it is in the log. */

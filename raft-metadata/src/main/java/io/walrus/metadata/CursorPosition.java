@@ -1,14 +1,14 @@
 package io.walrus.metadata;
 
 /**
- * Where the shared cursor of a topic stands: the next entry to hand out.
+ * The position of a cursor, which identifies the next entry to deliver.
  *
- * @param segment number of the segment, from 1
- * @param offset 0-based offset inside that segment; equal to the segment's count when it is read to
- *     its end
+ * @param segment the segment number, starting at 1
+ * @param offset the zero-based offset within the segment; equal to the segment's entry count when
+ *     all its entries have been read
  */
 public record CursorPosition(int segment, long offset) implements Comparable<CursorPosition> {
-    /** The place before the first entry of a topic. */
+    /** The position of the first entry of a topic. */
     public static final CursorPosition START = new CursorPosition(1, 0);
 
     public CursorPosition {
@@ -22,8 +22,9 @@ public record CursorPosition(int segment, long offset) implements Comparable<Cur
     }
 
     /**
-     * This position, or the end of that segment if it is beyond it. Without a sync for each append,
-     * a power cut can keep a cursor and lose the entries that it has passed.
+     * Returns this position, or the end of the given segment if this position is beyond it. Unless
+     * every append is synced, a cursor can survive a power failure in which the entries before it
+     * are lost.
      */
     public CursorPosition within(int number, long count) {
         return segment == number && offset > count ? new CursorPosition(number, count) : this;

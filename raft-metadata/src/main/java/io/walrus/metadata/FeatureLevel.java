@@ -4,28 +4,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Which metadata commands a release understands, as one number that grows.
+ * A version number for the set of metadata commands that a release supports.
  *
- * <p>Each command says the level that it needs ({@link MetadataCommand#featureLevel()}). A command
- * above the level that the cluster uses ({@link ClusterMetadata#featureLevel()}) is accepted only
- * while every member understands it; from then on the cluster uses its level, and who does not
- * understand that is let in no more. Until then every member can go back to the release before.
+ * <p>Each command declares the level that it requires ({@link MetadataCommand#featureLevel()}). A
+ * command above the cluster's current level ({@link ClusterMetadata#featureLevel()}) is accepted
+ * only if every member supports it. The cluster then moves to that level and no longer admits nodes
+ * that do not support it. Until then, any member can be downgraded to the previous release.
  *
  * <table>
  * <caption>Levels</caption>
- * <tr><th>level</th><th>what it brings</th></tr>
- * <tr><td>1</td><td>everything of the first release</td></tr>
- * <tr><td>2</td><td>a member may be found at another address than the one it joined with: {@link
- * NodeMetadata#raftName()}</td></tr>
- * <tr><td>3</td><td>segments with replicas on several nodes</td></tr>
- * <tr><td>4</td><td>topics that keep a part of their segments only; groups, whose state is in a
- * topic that every member can lead: {@link GroupTopic}</td></tr>
- * <tr><td>5</td><td>a store takes back a sealed segment that no member has: {@link
- * MetadataCommand.RestoreSegment}; seals record sizes and times; a lost segment that was never sealed blocks neither retention nor the departure of its leader</td></tr>
+ * <tr><th>Level</th><th>Features</th></tr>
+ * <tr><td>1</td><td>Everything in the first release.</td></tr>
+ * <tr><td>2</td><td>Members can change their address: {@link NodeMetadata#raftName()}.</td></tr>
+ * <tr><td>3</td><td>Segments can have replicas on several nodes.</td></tr>
+ * <tr><td>4</td><td>Retention, and groups, whose state is stored in a topic that any member can
+ * lead: {@link GroupTopic}.</td></tr>
+ * <tr><td>5</td><td>A store can restore a sealed segment that no member has: {@link
+ * MetadataCommand.RestoreSegment}. Seals record sizes and times. A lost segment that was never
+ * sealed blocks neither retention nor the removal of its leader.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
-    /** What the first release understands. */
+    /** The level of the first release. */
     public static final int FIRST = 1;
 
     /** Segments with more than one replica. */
@@ -43,14 +43,14 @@ public final class FeatureLevel {
     /** Seals that record a size, and commands that do not wait for the seal of a lost segment. */
     public static final int SIZES = 5;
 
-    /** What this release understands. */
+    /** The highest level that this release supports. */
     public static final int NEWEST = 5;
 
     private FeatureLevel() {}
 
     /**
-     * Asks the cluster to use a level from {@link #SIZES} on, if it does not yet. Completes
-     * normally even if a member is too old for it.
+     * Asks the cluster to move to the given level, which must be at least {@link #SIZES}, unless it
+     * is already there. The stage completes normally even if a member is too old for that level.
      */
     public static CompletionStage<Void> use(MetadataService metadata, int level) {
         return metadata.view().featureLevel() >= level

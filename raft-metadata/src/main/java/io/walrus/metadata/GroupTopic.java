@@ -5,11 +5,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The topic that holds the state of a group, whose workers share the entries of another topic. Its
- * name is reserved: {@code __group.<topicId>.<group>}.
+ * Identifies the topic that stores the state of a group. Its name has the reserved form {@code
+ * __group.<topicId>.<group>}.
  *
- * @param topicId the id of the topic whose entries are shared, so that a topic which is deleted and
- *     created again begins without groups
+ * @param topicId the id of the topic that the group reads; because it is an id, a recreated topic
+ *     starts without groups
  * @param group the name of the group
  */
 public record GroupTopic(long topicId, String group) {
@@ -18,7 +18,7 @@ public record GroupTopic(long topicId, String group) {
 
     private static final Pattern NAME = Pattern.compile("__group\\.(\\d{1,18})\\.(.+)");
 
-    /** Empty if a topic of that name holds no group's state. */
+    /** Parses a topic name, and returns empty if it is not the name of a group's topic. */
     public static Optional<GroupTopic> of(String topic) {
         // Asked for each request.
         if (!topic.startsWith(PREFIX)) {
@@ -30,12 +30,12 @@ public record GroupTopic(long topicId, String group) {
                 : Optional.empty();
     }
 
-    /** Whether a topic of that name holds a group's state. */
+    /** Returns whether the name is that of a topic that stores a group's state. */
     public static boolean isOne(String topic) {
         return of(topic).isPresent();
     }
 
-    /** The name of the topic. */
+    /** Returns the name of the topic that stores the group's state. */
     public String name() {
         return PREFIX + topicId + "." + group;
     }

@@ -5,15 +5,15 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 
 /**
- * Chooses leaders: round robin over the live nodes by id. Pure; whoever proposes calls it, {@code
- * apply} never does.
+ * Chooses leaders in round-robin order of node id among the live nodes. These pure functions are
+ * called by the proposer of a command, never by {@code apply}.
  */
 public final class LeaderRotation {
     private LeaderRotation() {}
 
     /**
-     * The live node with the next higher id, from the lowest again behind the highest; empty if
-     * nobody lives.
+     * Returns the live node with the next higher id, wrapping around after the highest, or empty if
+     * no node is live.
      */
     public static OptionalInt next(int after, Collection<Integer> live) {
         TreeSet<Integer> sorted = new TreeSet<>(live);
@@ -25,8 +25,8 @@ public final class LeaderRotation {
     }
 
     /**
-     * The leader of a new topic's first segment: the next one after the newest topic's first
-     * leader.
+     * Returns the leader for the first segment of a new topic, which is the next node after the
+     * first leader of the newest topic.
      */
     public static OptionalInt initial(ClusterMetadata view, Collection<Integer> live) {
         return next(view.lastInitialLeader(), live);

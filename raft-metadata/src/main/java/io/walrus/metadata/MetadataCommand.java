@@ -5,29 +5,32 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A change of the cluster's state, conditional on what it expects to find.
+ * A conditional change to the state of the cluster.
  *
- * <p>Every command may be applied twice without harm. None of them reads a clock or knows who is
- * alive: whoever proposes has chosen the nodes.
+ * <p>Every command is idempotent. Commands do not read a clock or know which nodes are live; the
+ * proposer chooses the nodes in advance.
  */
 public sealed interface MetadataCommand {
 
     /**
-     * Name of the one topic that it can change, its groups aside; empty if it is about nodes, or
-     * about nothing.
+     * Returns the name of the only topic that this command can change, apart from that topic's
+     * groups. Returns empty if the command is not about a single topic.
      */
     default Optional<String> about() {
         return Optional.empty();
     }
 
-    /** The {@link FeatureLevel} that a member needs to understand it, with all that it carries. */
+    /**
+     * Returns the {@link FeatureLevel} that a member must support to apply this command, including
+     * its arguments.
+     */
     default int featureLevel() {
         return FeatureLevel.FIRST;
     }
 
     /**
-     * Founds the cluster: the first command of its first node. Every further one must name the same
-     * cluster id.
+     * Founds the cluster. This is the first command of the first node, and any repetition must name
+     * the same cluster id.
      */
     record FoundCluster(String clusterId, int replicationFactor, int ackQuorum)
             implements MetadataCommand {
@@ -49,11 +52,11 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Adds a node or refreshes its addresses and boot.
+     * Adds a node, or updates its addresses and boot.
      *
-     * @param node the node as it is now
-     * @param replacedStore the store it replaces, or empty: a node id held by another store is
-     *     refused unless it is named here
+     * @param node the node's current details
+     * @param replacedStore the store that the node replaces, or empty; if another store holds the
+     *     node id, the command is refused unless that store is named here
      */
     record RegisterNode(NodeMetadata node, String replacedStore) implements MetadataCommand {
         public RegisterNode {
@@ -68,8 +71,9 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Forgets a node; refused while it leads a segment that is not sealed, unless that is lost and
-     * the cluster uses {@link FeatureLevel#SIZES}. Its segments keep naming it.
+     * Removes a node. The command is refused while the node leads an unsealed segment, unless that
+     * segment is lost and the cluster uses {@link FeatureLevel#SIZES}. The node's segments continue
+     * to refer to it.
      */
     record RemoveNode(int nodeId, String storeId) implements MetadataCommand {
         public RemoveNode {
@@ -78,9 +82,10 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Forgets a node that is not needed: refused as {@link RemoveNode} is, and while the node holds
-     * entries that no other node has. Whoever looked before it asked may have looked too early: an
-     * entry may have been acknowledged and its segment sealed meanwhile.
+     * Removes a node that is no longer needed. The command is refused in the same cases as {@link
+     * RemoveNode}, and also while the node holds entries that no other node has. The proposer
+     * cannot check this safely, because an entry could be acknowledged and its segment sealed after
+     * the check.
      */
     record RetireNode(int nodeId, String storeId) implements MetadataCommand {
         public RetireNode {
@@ -89,9 +94,9 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Forgets a node that is gone for good, and gives up what only its store knows; refused while
-     * it leads an open segment. Its segments keep naming it; those that were being sealed stay
-     * without a count unless that store comes back.
+     * Removes a node that is permanently down, and abandons the data that only its store has. The
+     * command is refused while the node leads an open segment. The node's segments continue to
+     * refer to it, and those that were being sealed have no entry count unless the store returns.
      */
     record ExpelNode(int nodeId, String storeId) implements MetadataCommand {
         public ExpelNode {
@@ -100,9 +105,9 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * From here on that boot of a node is given nothing new: no topic, no next segment, no segment
-     * of a node that is gone. What it leads stays with it until it hands it over. Everything that
-     * it was given before is in every state that has this command.
+     * Stops assigning segments to this boot of a node, whether for a new topic, a rollover or a
+     * failover. The node keeps the segments that it leads until it hands them over. Any state that
+     * includes this command also includes all earlier assignments.
      */
     record DrainNode(int nodeId, String storeId, long boot) implements MetadataCommand {
         public DrainNode {
@@ -110,14 +115,14 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** That boot of a node may be given segments again. */
+    /** Allows segments to be assigned to this boot of a node again. */
     record UndrainNode(int nodeId, String storeId, long boot) implements MetadataCommand {
         public UndrainNode {
             Objects.requireNonNull(storeId, "storeId");
         }
     }
 
-    /** Adds a topic with its first segment; a topic that exists is left as it is. */
+    /** Creates a topic with its first segment. An existing topic is left unchanged. */
     record CreateTopic(String name, Placement placement) implements MetadataCommand {
         public CreateTopic {
             Objects.requireNonNull(name, "name");
@@ -135,7 +140,7 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** Removes a topic, if it still is the one of that id. */
+    /** Deletes a topic, provided that it still has the given id. */
     record DeleteTopic(String name, long topicId) implements MetadataCommand {
         public DeleteTopic {
             Objects.requireNonNull(name, "name");
@@ -148,16 +153,16 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Seals the open segment at its exact count and opens the next one, in one step. Only the store
-     * that wrote it may say so, after it stopped appending.
+     * Atomically seals the open segment at its exact entry count and opens the next one. Only the
+     * store that wrote the segment may propose this, after it has stopped appending.
      *
      * @param segment the open segment
-     * @param epoch its epoch
-     * @param storeId the store that wrote it
-     * @param count its exact number of entries, durable
-     * @param cursor where the shared cursor stands; a place behind the state's checkpoint changes
-     *     nothing
-     * @param next who writes the next segment
+     * @param epoch the segment's epoch
+     * @param storeId the store that wrote the segment
+     * @param count the exact number of entries, all of which are durable
+     * @param cursor the position of the shared cursor; ignored if it is before the current
+     *     checkpoint
+     * @param next the placement of the next segment
      */
     record RollOver(
             SegmentId segment,
@@ -187,13 +192,13 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Takes the open segment away from a leader that does not answer: its epoch grows and nobody
-     * may append any more.
+     * Takes the open segment away from an unresponsive leader. The segment's epoch increases, and
+     * no node may append to it afterwards.
      *
      * @param segment the open segment
-     * @param epoch its epoch
-     * @param next who writes the next segment at once (one copy per segment); empty if {@link
-     *     CompleteSeal} opens it
+     * @param epoch the segment's epoch
+     * @param next the placement of the next segment if it opens immediately, as it does when
+     *     segments have one replica; empty if {@link CompleteSeal} opens it
      */
     record BeginSeal(SegmentId segment, long epoch, Optional<Placement> next)
             implements MetadataCommand {
@@ -214,15 +219,16 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Gives a sealing segment its exact count, and opens the next one if there is none yet.
+     * Records the exact entry count of a sealing segment, and opens the next segment if there is
+     * none yet.
      *
      * @param segment the sealing segment
-     * @param epoch its epoch, as {@link BeginSeal} left it
-     * @param storeId a store that held it
-     * @param count its exact number of entries, durable
-     * @param cursor where that store's shared cursor stands; a place behind the state's checkpoint
-     *     changes nothing
-     * @param next who writes the next segment, needed only if none is open
+     * @param epoch the segment's epoch after {@link BeginSeal}
+     * @param storeId a store that held the segment
+     * @param count the exact number of entries, all of which are durable
+     * @param cursor the position of the shared cursor in that store; ignored if it is before the
+     *     current checkpoint
+     * @param next the placement of the next segment; required only if no segment is open
      */
     record CompleteSeal(
             SegmentId segment,
@@ -252,16 +258,17 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Gives a segment with several replicas its exact count: what {@link RollOver} does for its
-     * leader, and {@link CompleteSeal} where that is gone. Refused unless a quorum has the entries.
+     * Records the exact entry count of a segment with several replicas. It takes the place of
+     * {@link RollOver} when the leader proposes it, and of {@link CompleteSeal} when the leader is
+     * down. The command is refused unless a quorum has the entries.
      *
      * @param segment the open or sealing segment
-     * @param epoch its epoch
-     * @param storeId the store that wrote it, or one that took its entries
-     * @param count its exact number of entries
-     * @param cursor where the shared cursor stands
-     * @param next who writes the next segment, needed only if none is open
-     * @param holders the stores that have all its entries, durable and sealed
+     * @param epoch the segment's epoch
+     * @param storeId the store that wrote the segment, or one of its replicas
+     * @param count the exact number of entries
+     * @param cursor the position of the shared cursor
+     * @param next the placement of the next segment; required only if no segment is open
+     * @param holders the stores that have durably stored and sealed all the entries
      */
     record SealReplicated(
             SegmentId segment,
@@ -293,8 +300,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Moves the checkpoint of the shared cursor on; only the leader of the open segment says so,
-     * and never backwards.
+     * Advances the checkpoint of the shared cursor. Only the leader of the open segment may propose
+     * this, and the checkpoint never moves backwards.
      */
     record CheckpointCursor(SegmentId segment, long epoch, CursorPosition cursor)
             implements MetadataCommand {
@@ -310,8 +317,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Moves a named cursor of the topic with that id forward, or makes it; the same place again
-     * changes nothing.
+     * Creates a named cursor or moves it forward, provided that the topic still has the given id.
+     * Committing the current position changes nothing.
      */
     record CommitCursor(String topic, long topicId, String name, CursorPosition place)
             implements MetadataCommand {
@@ -328,8 +335,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Moves a named cursor of the topic with that id from one place to another, back as well:
-     * refused unless it stands at the one or, as after the same command, at the other already.
+     * Moves a named cursor forward or backward, provided that the topic still has the given id. The
+     * command is refused unless the cursor is at the expected position or is already at the target.
      */
     record MoveCursor(
             String topic, long topicId, String name, CursorPosition from, CursorPosition to)
@@ -347,7 +354,10 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** Sets what the shared cursor of the topic with that id promises; the same again is fine. */
+    /**
+     * Sets the read rule of a topic's shared cursor, provided that the topic still has the given
+     * id.
+     */
     record SetReads(String topic, long topicId, ReadRule rule) implements MetadataCommand {
         public SetReads {
             Objects.requireNonNull(topic, "topic");
@@ -361,13 +371,13 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Sets how many replicas segments are to have, from the next one on; older ones are copied in
-     * the background.
+     * Sets the target number of replicas. It applies immediately to new segments, and older
+     * segments are copied in the background.
      *
-     * @param topic the topic, or empty for all topics that say nothing themselves
-     * @param topicId the id of the topic; 0 without one
-     * @param replicas 1 to {@value ClusterMetadata#REPLICAS_MAX}; 0 for a topic: as many as the
-     *     cluster says
+     * @param topic the topic, or empty to set the cluster default
+     * @param topicId the id of the topic; 0 for the cluster default
+     * @param replicas 1 to {@value ClusterMetadata#REPLICAS_MAX}, or 0 to make a topic use the
+     *     cluster default
      */
     record SetReplicas(String topic, long topicId, int replicas) implements MetadataCommand {
         public SetReplicas {
@@ -390,10 +400,10 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * A store has got all entries of a sealed segment, or has them no more. Refused if nobody else
-     * has them.
+     * Records that a store now has all the entries of a sealed segment, or no longer has them. The
+     * command is refused if no other store has them.
      *
-     * @param holds whether it has them from now on
+     * @param holds true to add the replica, false to remove it
      */
     record ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds)
             implements MetadataCommand {
@@ -436,11 +446,11 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Sets how much is kept; nothing is removed by that alone.
+     * Sets a retention rule. This command does not itself remove any segments.
      *
-     * @param topic the topic, or empty for all topics that say nothing themselves
-     * @param topicId the id of the topic; 0 without one
-     * @param rule the rule; empty for a topic: what the cluster says
+     * @param topic the topic, or empty to set the cluster default
+     * @param topicId the id of the topic; 0 for the cluster default
+     * @param rule the rule, or empty to make a topic use the cluster default
      */
     record SetRetention(String topic, long topicId, Optional<RetentionRule> rule)
             implements MetadataCommand {
@@ -461,12 +471,13 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Permanently removes the oldest segments of the topic with that id. Refused if one of them is
-     * not sealed, unless it is lost and the cluster uses {@link FeatureLevel#SIZES}; if the topic's
-     * rule has changed; or if the rule keeps unread entries and a named cursor needs them.
+     * Permanently removes the oldest segments of the topic with the given id. The command is
+     * refused if the topic's rule has changed, or if the rule keeps unread entries and a named
+     * cursor still needs them. It is also refused if one of the segments is not sealed, unless that
+     * segment is lost and the cluster uses {@link FeatureLevel#SIZES}.
      *
-     * @param before the first segment that stays
-     * @param rule the rule from which this follows
+     * @param before the first segment to keep
+     * @param rule the retention rule on which the removal is based
      */
     record RemoveSegments(String topic, long topicId, int before, RetentionRule rule)
             implements MetadataCommand {
@@ -540,21 +551,21 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** Changes nothing; a proposer that sees it applied has seen everything before it. */
+    /** Changes nothing. A proposer that sees it applied has also seen every earlier command. */
     record Barrier() implements MetadataCommand {}
 
     /**
-     * Who writes a new segment and who holds copies of it.
+     * The leader and the replicas of a new segment.
      *
-     * @param leader the writing node
-     * @param replicas all nodes that hold a copy, the leader included
+     * @param leader the node that writes the segment
+     * @param replicas all nodes that hold a replica, including the leader
      */
     record Placement(int leader, List<Integer> replicas) {
         public Placement {
             replicas = List.copyOf(replicas);
         }
 
-        /** One copy, on its leader. */
+        /** Returns a placement in which the leader holds the only replica. */
         public static Placement single(int leader) {
             return new Placement(leader, List.of(leader));
         }
@@ -571,9 +582,9 @@ public sealed interface MetadataCommand {
     private static void requireReplicas(int replicas) {
         if (replicas < 0 || replicas > ClusterMetadata.REPLICAS_MAX) {
             throw new IllegalArgumentException(
-                    "expected 1 to "
+                    "the number of replicas must be between 1 and "
                             + ClusterMetadata.REPLICAS_MAX
-                            + " replicas, or 0 for the cluster's number, found "
+                            + ", or 0 for the cluster default, got "
                             + replicas);
         }
     }

@@ -7,43 +7,49 @@ import java.util.function.Consumer;
 public interface MetadataService {
 
     /**
-     * The newest state this node has applied.
+     * Returns the latest state that this node has applied.
      *
-     * <p>Any thread, no IO, no waiting. It may lag behind other nodes; it never goes back while the
-     * service runs. Everything in it is committed on a majority.
+     * <p>This method is thread-safe and does not block. The state may lag behind other nodes, but
+     * it never moves backwards while the service runs. Everything in it is committed on a majority.
      */
     ClusterMetadata view();
 
     /**
-     * Asks the cluster to apply a command; works on every node, the leader is found.
+     * Asks the cluster to apply a command. Any node can call this method, which forwards the
+     * command to the leader.
      *
-     * <p>Any thread. The stage always completes normally, within the proposal time-out, on a thread
-     * of the service: do not block there. Applied means durable on a majority and visible in this
-     * node's {@link #view()}. Refused means it never happens. Unknown means it may have happened.
-     * Proposals of one node are not ordered among each other: await one before the next where order
-     * matters.
+     * <p>This method is thread-safe. The stage always completes normally within the proposal
+     * timeout, on a service thread that must not be blocked. {@link Outcome.Applied} means that the
+     * command is durable on a majority and visible in this node's {@link #view()}. {@link
+     * Outcome.Refused} means that it will never take effect, and {@link Outcome.Unknown} that it
+     * may have taken effect. Concurrent proposals are not ordered, even from one node; if order
+     * matters, wait for each outcome before proposing the next command.
      */
     CompletionStage<Outcome> propose(MetadataCommand command);
 
     /**
-     * Brings this node's view up to the cluster's: once it completes with true, {@link #view()}
-     * shows everything that was committed before this call, wherever it was proposed.
+     * Brings this node's view up to date. When the stage completes with true, {@link #view()}
+     * includes everything that was committed before this call, whichever node proposed it.
      *
-     * <p>Any thread. Completes normally within the proposal time-out, on a thread of the service:
-     * do not block there. False means that no leader could be asked in time; the view may lag
-     * behind.
+     * <p>This method is thread-safe. The stage completes normally within the proposal timeout, on a
+     * service thread that must not be blocked. False means that no leader was reached in time, so
+     * the view may still be stale.
      */
     CompletionStage<Boolean> catchUp();
 
     /**
-     * Calls the listener with the newest state after every change, one call at a time, in order;
-     * several changes may come as one call. What was there before the call is not told.
+     * Calls the listener with the latest state after every change. Calls are made one at a time and
+     * in order, and one call may cover several changes. Changes made before the subscription are
+     * not reported.
      *
-     * <p>Runs on a thread of the service: do not block there. Close the subscription to end it.
+     * <p>The listener runs on a service thread and must not block. Close the subscription to stop
+     * the calls.
      */
     Subscription onChange(Consumer<ViewChange> listener);
 
-    /** Ends with {@link #close()}, which waits for nothing and may be called twice. */
+    /**
+     * A registered listener. {@link #close()} unregisters it, does not block, and is idempotent.
+     */
     interface Subscription extends AutoCloseable {
         @Override
         void close();

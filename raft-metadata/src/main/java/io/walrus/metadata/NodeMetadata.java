@@ -3,17 +3,18 @@ package io.walrus.metadata;
 import java.util.Objects;
 
 /**
- * One registered node.
+ * A registered node.
  *
- * @param id from 1
- * @param raftAddress {@code host:port} other nodes reach its metadata port at
- * @param clientHost host its clients connect to
- * @param clientPort port its clients connect to
- * @param storeId identity of its data directory; a node that lost its directory comes back with
- *     another one
- * @param boot identifies one run of that store; grows with every start, see {@link BootHistory}
- * @param raftName what the Raft group calls it, for the life of its store: the address that it
- *     joined with, unless another member had that name already
+ * @param id the node id, starting at 1
+ * @param raftAddress the {@code host:port} at which other nodes reach its metadata port
+ * @param clientHost the host that clients connect to
+ * @param clientPort the port that clients connect to
+ * @param storeId the id of its data directory; a node that has lost its directory returns with a
+ *     new one
+ * @param boot identifies one run of the store and increases with every start; see {@link
+ *     BootHistory}
+ * @param raftName its name in the Raft group, which is fixed for the life of the store; this is the
+ *     address that it joined with, unless another member already had that name
  */
 public record NodeMetadata(
         int id,
@@ -36,7 +37,7 @@ public record NodeMetadata(
         raftName = raftName.equals(raftAddress) ? "" : raftName;
     }
 
-    /** A node at the address that it joined with. */
+    /** Creates a node that is still at the address that it joined with. */
     public NodeMetadata(
             int id,
             String raftAddress,
@@ -51,7 +52,10 @@ public record NodeMetadata(
         return raftName.isEmpty() ? raftAddress : raftName;
     }
 
-    /** Whether members of the first release would look for it at the wrong place. */
+    /**
+     * Returns whether the node's address differs from its Raft name, in which case members that run
+     * the first release cannot find it.
+     */
     boolean hasMoved() {
         return !raftName.isEmpty();
     }

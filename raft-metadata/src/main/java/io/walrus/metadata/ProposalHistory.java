@@ -7,14 +7,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The last outcomes of one store's proposals: what makes a proposal happen at most once, and lets
- * its proposer look it up.
+ * The outcomes of one store's most recent proposals. They ensure that a proposal is applied at most
+ * once, and let the proposer look up the result.
  *
  * @param storeId the proposing store
- * @param outcomes sequence → outcome, the newest {@value #OUTCOMES_MAX} of them
+ * @param outcomes the latest {@value #OUTCOMES_MAX} outcomes, by sequence number
  */
 public record ProposalHistory(String storeId, SortedMap<Long, Outcome> outcomes) {
-    /** How many outcomes are kept for each store; a proposer has fewer in flight at any time. */
+    /** The number of outcomes kept per store. A proposer always has fewer proposals in flight. */
     public static final int OUTCOMES_MAX = 128;
 
     public ProposalHistory {

@@ -3,11 +3,12 @@ package io.walrus.metadata;
 import java.util.Objects;
 
 /**
- * Names one proposal for ever, so that "did it happen?" can be asked of the state.
+ * Uniquely identifies a proposal, so that its outcome can be looked up in the state.
  *
  * @param nodeId the proposing node
  * @param storeId that node's store
- * @param sequence grows with every proposal of that store, across restarts too
+ * @param sequence a number that increases with every proposal from the store, including across
+ *     restarts
  */
 public record ProposalId(int nodeId, String storeId, long sequence) {
     public ProposalId {

@@ -2,33 +2,39 @@ package io.walrus.metadata;
 
 import java.util.Locale;
 
-/** What the shared cursor of a topic promises about a node that dies. */
+/** The delivery guarantee of a topic's shared cursor when a node fails. */
 public enum ReadRule {
-    /** The owner of the cursor decides by its own settings. */
+    /** The node that owns the cursor applies its own setting. */
     AS_NODE,
-    /**
-     * {@link #AT_MOST_ONCE} under its released name, which stored metadata and old programs use.
-     */
+    /** The original name of {@link #AT_MOST_ONCE}, which stored metadata and older programs use. */
     STRICTLY_AT_ONCE,
-    /** The cursor is stored after entries were handed out: none is skipped, some may come twice. */
+    /**
+     * The cursor is stored after entries are sent, so some may be redelivered after a failure.
+     * Entries that were in flight to a client can still be skipped; use a group or a named cursor
+     * for at-least-once processing.
+     */
     AT_LEAST_ONCE;
 
-    /** The cursor is stored before an entry is handed out: none twice, one may be skipped. */
+    /**
+     * The cursor is stored before an entry is sent, so no entry is delivered twice, but an entry
+     * may be skipped.
+     */
     public static final ReadRule AT_MOST_ONCE = STRICTLY_AT_ONCE;
 
     private static final String AT_MOST_ONCE_WORD = "at-most-once";
 
     /**
-     * How programs read it in replies and configurations: {@code as-node}, {@code at-least-once},
-     * and {@code strictly-at-once} for {@link #AT_MOST_ONCE}, as released.
+     * Returns the name used in replies and configuration: {@code as-node}, {@code at-least-once},
+     * or, for compatibility, {@code strictly-at-once} for {@link #AT_MOST_ONCE}.
      */
     public String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**
-     * Reads {@code at-most-once} and what {@link #word} writes; anything else is an {@link
-     * IllegalArgumentException}.
+     * Parses {@code at-most-once} or any name that {@link #word} returns.
+     *
+     * @throws IllegalArgumentException if the name is not recognized
      */
     public static ReadRule of(String word) {
         if (word.equals(AT_MOST_ONCE_WORD)) {

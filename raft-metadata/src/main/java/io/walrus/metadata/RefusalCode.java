@@ -1,58 +1,56 @@
 package io.walrus.metadata;
 
-/** Why a command was refused; every one of these means that nothing happened. */
+/** The reason why a command was refused. A refused command has no effect. */
 public enum RefusalCode {
-    /** The cluster was founded before, with another id. */
+    /** The cluster has already been founded with a different id. */
     CLUSTER_EXISTS(false),
-    /** The cluster is not founded yet. */
+    /** The cluster has not been founded yet. */
     NO_CLUSTER(true),
     /** The named node is not registered. */
     UNKNOWN_NODE(false),
-    /** The node is registered with another store than the command expects. */
+    /** The node is registered with a different store from the one that the command expects. */
     STORE_MISMATCH(false),
     /** The node still leads segments that are not sealed. */
     NODE_IN_USE(true),
-    /** The node that would lead is draining: another one has to be chosen. */
+    /** The proposed leader is draining, so another node must be chosen. */
     NODE_DRAINING(true),
     /** The node holds entries that no other node has. */
     ONLY_COPY(false),
     /** The node id is held by another store that is alive. */
     NODE_ALIVE(true),
-    /** A topic name outside 1–128 of {@code [A-Za-z0-9._-]}, or {@code .} or {@code ..}. */
+    /** The name is not valid; see {@link TopicName}. */
     INVALID_NAME(false),
     UNKNOWN_TOPIC(false),
     UNKNOWN_SEGMENT(false),
-    /** The segment has another epoch than the command expects. */
+    /** The segment's epoch is not the one that the command expects. */
     STALE_EPOCH(false),
-    /** The segment is not in the state the command needs. */
+    /** The segment is not in the state that the command requires. */
     WRONG_STATE(false),
-    /** The segment is sealed at another count. */
+    /** The segment was sealed with a different entry count. */
     WRONG_COUNT(false),
-    /** The shared cursor stands further on already. */
+    /** The cursor is already past the given position. */
     CURSOR_BEHIND(false),
-    /** The named cursor does not stand where the command expects it. */
+    /** The named cursor is not at the position that the command expects. */
     CURSOR_MOVED(false),
-    /** The topic has as many named cursors as it may. */
+    /** The topic already has the maximum number of named cursors. */
     TOO_MANY_CURSORS(false),
-    /** The cursor would stand at a place that does not exist. */
+    /** The requested cursor position does not exist. */
     CURSOR_BEYOND(false),
-    /** The replicas do not contain the leader, or one twice. */
+    /** The replicas omit the leader, contain a duplicate, or are too few. */
     INVALID_REPLICAS(false),
-    /** Another node holds its lease on the segment: it cannot be taken away yet. */
+    /** The segment's leader still holds its lease, so the segment cannot be taken over yet. */
     LEASE_HELD(true),
-    /** No leader could be reached in time; the command was never handed over. */
+    /** No leader could be reached in time, and the command was never sent. */
     NO_LEADER(true),
-    /** This node, or the node asked, is not a member of the cluster. */
+    /** This node, or the node that was contacted, is not a member of the cluster. */
     NOT_A_MEMBER(false),
     /** This node's metadata service is closed or has stopped. */
     CLOSED(false),
-    /** The proposal is older than anything the state remembers of its proposer. */
+    /** The proposal is older than every outcome that the state remembers for its proposer. */
     TOO_LATE(false),
-    /**
-     * A member runs a release that does not understand the command: it has to be upgraded first.
-     */
+    /** A member runs a release that does not support the command, and must be upgraded first. */
     NODE_TOO_OLD(true),
-    /** The command's bytes exceed the limit, or too many proposals wait. */
+    /** The command is too large, or too many proposals are pending. */
     TOO_MUCH(true);
 
     private final boolean retryable;
@@ -61,7 +59,7 @@ public enum RefusalCode {
         this.retryable = retryable;
     }
 
-    /** Whether the same command, sent again later, may be accepted. */
+    /** Returns whether the same command may be accepted if it is retried later. */
     public boolean retryable() {
         return retryable;
     }

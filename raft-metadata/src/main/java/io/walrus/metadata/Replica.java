@@ -3,17 +3,18 @@ package io.walrus.metadata;
 import java.util.Objects;
 
 /**
- * A store that takes the entries of a segment, or has them.
+ * A store that receives or holds the entries of a segment.
  *
- * @param node the node it belongs to
- * @param storeId its data directory: a node that comes back with an empty one is another replica
+ * @param node the node that owns the store
+ * @param storeId the id of the data directory; a node that returns with an empty directory is a
+ *     different replica
  */
 public record Replica(int node, String storeId) {
     public Replica {
         Objects.requireNonNull(storeId, "storeId");
     }
 
-    /** Whether that node is a member with that store. */
+    /** Returns whether the node is a member of the cluster and still has this store. */
     public boolean isIn(ClusterMetadata view) {
         return view.node(node).filter(member -> member.storeId().equals(storeId)).isPresent();
     }

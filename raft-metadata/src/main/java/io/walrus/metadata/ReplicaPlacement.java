@@ -8,13 +8,13 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 
 /**
- * Chooses the nodes of a new segment: its leader, and the live nodes behind it in rotation. Pure;
- * whoever proposes calls it, {@code apply} never does.
+ * Chooses the replicas of a new segment: its leader and the live nodes that follow it in rotation.
+ * These pure functions are called by the proposer of a command, never by {@code apply}.
  */
 public final class ReplicaPlacement {
     private ReplicaPlacement() {}
 
-    /** For the next segment of a topic. */
+    /** Returns the placement for the next segment of a topic. */
     public static Placement next(
             ClusterMetadata view, TopicMetadata topic, int leader, Collection<Integer> live) {
         // The last leader may be the one that failed, while others are only late with their leases.
@@ -24,9 +24,9 @@ public final class ReplicaPlacement {
     }
 
     /**
-     * For the first segment of a topic that is not there yet.
+     * Returns the placement for the first segment of a new topic.
      *
-     * @param asked how many replicas it is to have; 0: as many as the cluster says
+     * @param asked the requested number of replicas, or 0 for the cluster default
      */
     public static Placement first(
             ClusterMetadata view, int asked, int leader, Collection<Integer> live) {

@@ -1,18 +1,18 @@
 package io.walrus.metadata;
 
 /**
- * How much of a topic is kept. Segments are removed whole, the oldest first, once they are beyond
+ * Limits how much of a topic is kept. Whole segments are removed, oldest first, once they exceed
  * any of the limits.
  *
- * @param ageMillis entries appended longer ago may go; 0: no limit
- * @param bytes what lies further from the end than so many bytes may go; 0: no limit
- * @param entries what lies further from the end than so many entries may go; 0: no limit
- * @param unread whether entries stay, whatever the limits say, until every reader has passed them;
- *     without a limit they go then
+ * @param ageMillis entries older than this may be removed; 0 for no limit
+ * @param bytes entries more than this many bytes from the end may be removed; 0 for no limit
+ * @param entries entries more than this many entries from the end may be removed; 0 for no limit
+ * @param unread whether to keep entries, regardless of the limits, until every reader has passed
+ *     them; if no limit is set, they are removed at that point
  */
 public record RetentionRule(long ageMillis, long bytes, long entries, boolean unread) {
 
-    /** Removes nothing. */
+    /** The rule that keeps everything. */
     public static final RetentionRule EVERYTHING = new RetentionRule(0, 0, 0, false);
 
     public RetentionRule {
@@ -23,13 +23,13 @@ public record RetentionRule(long ageMillis, long bytes, long entries, boolean un
         }
     }
 
-    /** Whether there is an age, a size or a number of entries beyond which segments go. */
+    /** Returns whether the rule limits the age, size or number of entries. */
     public boolean isLimited() {
         return ageMillis > 0 || bytes > 0 || entries > 0;
     }
 
     /**
-     * How programs read and write it: {@code everything}, or what applies of {@code
+     * Returns the text form of the rule: {@code everything}, or the applicable parts of {@code
      * age=MILLIS,bytes=N,entries=N,unread}.
      */
     public String word() {

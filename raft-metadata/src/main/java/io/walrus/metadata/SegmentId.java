@@ -3,10 +3,10 @@ package io.walrus.metadata;
 import java.util.Objects;
 
 /**
- * Names one segment of a topic.
+ * Identifies a segment of a topic.
  *
  * @param topic the topic's name
- * @param number the segment's number in its topic, from 1
+ * @param number the segment's number within the topic, starting at 1
  */
 public record SegmentId(String topic, int number) {
     public SegmentId {

@@ -8,23 +8,23 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * What the cluster knows about one segment.
+ * The metadata of one segment.
  *
- * @param number the segment's number in its topic, from 1
- * @param baseOffset topic offset of its first entry; empty while an earlier segment's count is
- *     unknown
- * @param state open, sealing or sealed
- * @param epoch fencing number; grows along a topic and never goes back
- * @param leaderNode the one node that may write it, for its whole life
- * @param leaderStore the store (data directory) of that node when the segment was opened
- * @param leaderBoot the boot of that store when the segment was opened: a restarted leader never
- *     resumes
- * @param replicas the nodes that hold a copy, the leader included
- * @param count exact number of entries; present if and only if sealed
+ * @param number the segment's number within its topic, starting at 1
+ * @param baseOffset the topic offset of its first entry; empty while the entry count of an earlier
+ *     segment is unknown
+ * @param state whether the segment is open, sealing or sealed
+ * @param epoch the fencing number, which never decreases within a topic
+ * @param leaderNode the only node that may ever write the segment
+ * @param leaderStore the leader's store (data directory) when the segment was opened
+ * @param leaderBoot the boot of that store when the segment was opened; a restarted leader never
+ *     resumes writing
+ * @param replicas the nodes that hold a replica, including the leader
+ * @param count the exact number of entries; present if and only if the segment is sealed
  * @param stores the store of each replica, in the same order; empty if only the leader's store has
  *     the entries
- * @param size what was recorded with the seal; empty before that, and if the cluster or the sealing
- *     node could not record it
+ * @param size the size recorded with the seal; empty before the seal, or if the cluster or the
+ *     sealing node could not record it
  */
 public record SegmentMetadata(
         int number,
@@ -58,7 +58,7 @@ public record SegmentMetadata(
         }
     }
 
-    /** A segment without a recorded size. */
+    /** Creates a segment without a recorded size. */
     public SegmentMetadata(
             int number,
             OptionalLong baseOffset,
@@ -84,7 +84,7 @@ public record SegmentMetadata(
                 Optional.empty());
     }
 
-    /** A segment that only the leader's store has. */
+    /** Creates a segment that is held only by the leader's store. */
     public SegmentMetadata(
             int number,
             OptionalLong baseOffset,
@@ -108,29 +108,37 @@ public record SegmentMetadata(
                 List.of());
     }
 
-    /** Topic offset behind the last entry; empty unless sealed with a known base. */
+    /**
+     * Returns the topic offset after the last entry, or empty unless the segment is sealed and its
+     * base offset is known.
+     */
     public OptionalLong endOffset() {
         return baseOffset.isPresent() && count.isPresent()
                 ? OptionalLong.of(baseOffset.getAsLong() + count.getAsLong())
                 : OptionalLong.empty();
     }
 
-    /** Whether more than one store takes its entries, or has them. */
+    /** Returns whether more than one store receives or holds the entries. */
     public boolean isReplicated() {
         return !stores.isEmpty();
     }
 
-    /** On how many replicas an entry must be before it is acknowledged. */
+    /** Returns the number of replicas that must store an entry before it is acknowledged. */
     public int ackQuorum() {
         return isReplicated() ? replicas.size() / 2 + 1 : 1;
     }
 
-    /** How many replicas must answer so that each acknowledged entry is on one of them. */
+    /**
+     * Returns the number of replicas that must respond to ensure that every acknowledged entry is
+     * on at least one of them.
+     */
     public int answersNeeded() {
         return isReplicated() ? replicas.size() - ackQuorum() + 1 : 1;
     }
 
-    /** The store with which that node is a replica; empty if it is none. */
+    /**
+     * Returns the store in which the node holds its replica, or empty if the node is not a replica.
+     */
     public Optional<String> storeOf(int nodeId) {
         if (!isReplicated()) {
             return nodeId == leaderNode ? Optional.of(leaderStore) : Optional.empty();
@@ -139,14 +147,14 @@ public record SegmentMetadata(
         return at < 0 ? Optional.empty() : Optional.of(stores.get(at));
     }
 
-    /** Whether that store of that node takes its entries, or has them. */
+    /** Returns whether the given store of the given node is a replica. */
     public boolean isAt(int nodeId, String storeId) {
         return storeOf(nodeId).filter(storeId::equals).isPresent();
     }
 
     /**
-     * The members that still have the store with which they became a replica. All of them have all
-     * entries of a sealed segment.
+     * Returns the replica nodes that are still members and still have the same store. If the
+     * segment is sealed, each of them has all its entries.
      */
     public List<Integer> holders(ClusterMetadata view) {
         return (isReplicated() ? replicas : List.of(leaderNode))
@@ -157,16 +165,16 @@ public record SegmentMetadata(
         return view.node(nodeId).filter(node -> isAt(nodeId, node.storeId())).isPresent();
     }
 
-    /** Whether the store that wrote it is out of the cluster for good. */
+    /** Returns whether the store that wrote the segment has permanently left the cluster. */
     public boolean isLeaderLost(ClusterMetadata view) {
         return view.node(leaderNode).filter(node -> node.storeId().equals(leaderStore)).isEmpty();
     }
 
     /**
-     * Whether it may have entries that cannot be read: no store has it any more, or too few are
-     * left to find all acknowledged entries of a segment that is not sealed. If the operator has
-     * removed the missing nodes by force, the segment is not lost, but sealed with what the others
-     * hold.
+     * Returns whether the segment may have entries that cannot be read. This is the case if no
+     * store holds it any longer, or if it is unsealed and too few stores remain to find all
+     * acknowledged entries. If the operator has forcibly removed the missing nodes, the segment is
+     * not lost; it is sealed with the entries that the other replicas hold.
      */
     public boolean isLost(ClusterMetadata view) {
         List<Integer> holders = holders(view);
@@ -178,7 +186,7 @@ public record SegmentMetadata(
                         .anyMatch(node -> !holders.contains(node) && view.node(node).isPresent());
     }
 
-    /** Whether it is lost without a count, so that it would never be sealed. */
+    /** Returns whether the segment was lost before it was sealed, and so can never be sealed. */
     public boolean isLostUnsealed(ClusterMetadata view) {
         return state == SegmentState.SEALING && isLost(view);
     }
@@ -189,8 +197,8 @@ public record SegmentMetadata(
     }
 
     /**
-     * Whether these replicas together have every acknowledged entry. The leader's store is enough,
-     * because no entry is acknowledged without it.
+     * Returns whether these replicas together have every acknowledged entry. The leader's store is
+     * sufficient, because no entry is acknowledged without it.
      */
     public boolean isWholeAt(Collection<Integer> holders) {
         return state == SegmentState.SEALED
@@ -198,19 +206,21 @@ public record SegmentMetadata(
                 : holders.contains(leaderNode) || holders.size() >= answersNeeded();
     }
 
-    /** Whether it is known to have no entry, for ever: nobody needs to be asked for them. */
+    /**
+     * Returns whether the segment is sealed with no entries, so that no replica needs to be read.
+     */
     public boolean isSealedEmpty() {
         return count.isPresent() && count.getAsLong() == 0;
     }
 
-    /** Whether it may have entries that only this store of this node has. */
+    /** Returns whether the segment may have entries that only the given store holds. */
     public boolean isOnlyAt(int nodeId, String storeId) {
         return isAt(nodeId, storeId)
                 && !isSealedEmpty()
                 && replicas.stream().allMatch(replica -> replica == nodeId);
     }
 
-    /** Whether it may have acknowledged entries that no other member's store has. */
+    /** Returns whether the given store may hold acknowledged entries that no other member has. */
     boolean isOnlyAt(int nodeId, String storeId, ClusterMetadata view) {
         return isAt(nodeId, storeId)
                 && !isSealedEmpty()
@@ -266,7 +276,7 @@ public record SegmentMetadata(
                 size);
     }
 
-    /** Its replicas with their stores. */
+    /** Returns the replicas with their stores. */
     public List<Replica> copies() {
         return isReplicated()
                 ? IntStream.range(0, replicas.size())

@@ -3,10 +3,11 @@ package io.walrus.metadata;
 /**
  * The size and age of a segment's entries.
  *
- * @param entries how many can be read
- * @param bytes the disk space that one replica takes
- * @param oldestMillis when the first one was appended, in milliseconds since 1970; 0 without any
- * @param newestMillis when the last one was appended; 0 without any
+ * @param entries the number of readable entries
+ * @param bytes the disk space used by one replica
+ * @param oldestMillis when the first entry was appended, in milliseconds since the epoch; 0 if
+ *     there are no entries
+ * @param newestMillis when the last entry was appended; 0 if there are no entries
  */
 public record SegmentSize(long entries, long bytes, long oldestMillis, long newestMillis) {
 

@@ -1,11 +1,11 @@
 package io.walrus.metadata;
 
-/** The three states of a segment's life; it only ever moves down this list. */
+/** The states of a segment. A segment only ever moves to a later state. */
 public enum SegmentState {
-    /** Its leader may append, while it holds its lease. */
+    /** The leader may append while it holds its lease. */
     OPEN,
-    /** Nobody may append; the exact count is not known yet (its leader died). */
+    /** The leader has failed. No node may append, and the entry count is not known yet. */
     SEALING,
-    /** Frozen at an exact count, for ever. */
+    /** The entry count is known and will never change. */
     SEALED
 }

@@ -10,18 +10,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the cluster knows about one topic.
+ * The metadata of one topic.
  *
  * @param name the topic's name
- * @param id differs between a deleted topic and a later one of the same name; never reused
- * @param segments the segments that are kept, numbered without a gap; only the last one can be open
- * @param cursor the last checkpoint of the shared cursor; the segment's leader may be ahead of it
- * @param namedCursors where each named cursor stands, by its name
- * @param reads what its shared cursor promises
- * @param replicas how many replicas its segments are to have; 0: as many as the cluster says
- * @param retention how much of it is kept; empty: as much as the cluster says
- * @param removedCounts how many entries the last removed segments had, up to {@value #REMOVED_MAX}
- *     of them and the newest last: so readers learn what they missed
+ * @param id distinguishes the topic from a deleted one with the same name; never reused
+ * @param segments the retained segments, numbered consecutively; only the last can be open
+ * @param cursor the latest checkpoint of the shared cursor; the segment's leader may be ahead of it
+ * @param namedCursors the position of each named cursor, by name
+ * @param reads the read rule of the shared cursor
+ * @param replicas the target number of replicas per segment, or 0 for the cluster default
+ * @param retention the retention rule, or empty for the cluster default
+ * @param removedCounts the entry counts of up to {@value #REMOVED_MAX} recently removed segments,
+ *     newest last, from which readers learn how many entries they missed
  */
 public record TopicMetadata(
         String name,
@@ -34,7 +34,7 @@ public record TopicMetadata(
         Optional<RetentionRule> retention,
         List<Long> removedCounts) {
 
-    /** The most removed segments whose counts are remembered. */
+    /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
 
     public TopicMetadata {
@@ -50,7 +50,7 @@ public record TopicMetadata(
         }
     }
 
-    /** A topic with as many replicas as the cluster says. */
+    /** Creates a topic that uses the cluster's default number of replicas. */
     public TopicMetadata(
             String name,
             long id,
@@ -121,24 +121,25 @@ public record TopicMetadata(
                 counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size()));
     }
 
-    /** The oldest segment that is kept: where the topic begins. */
+    /** Returns the oldest retained segment. */
     public SegmentMetadata firstSegment() {
         return segments.get(0);
     }
 
-    /** The place of the oldest entry that is kept. */
+    /** Returns the position of the oldest retained entry. */
     public CursorPosition beginning() {
         return new CursorPosition(firstSegment().number(), 0);
     }
 
-    /** Whether the segment of that number was removed because the topic keeps less. */
+    /** Returns whether retention has removed the given segment. */
     public boolean isRemoved(int number) {
         return number < firstSegment().number();
     }
 
     /**
-     * How many removed entries a reader at that place will never see. At least so many, if that
-     * lies more than {@value #REMOVED_MAX} segments back.
+     * Returns the number of removed entries that a reader at the given position has missed. The
+     * result is a lower bound if the position is more than {@value #REMOVED_MAX} segments before
+     * the first retained one.
      */
     public long missedFrom(CursorPosition place) {
         int first = firstSegment().number() - removedCounts.size();
@@ -150,7 +151,7 @@ public record TopicMetadata(
         return missed;
     }
 
-    /** How many entries a removed segment had; empty if that was forgotten. */
+    /** Returns the entry count of a removed segment, or empty if it is no longer remembered. */
     public OptionalLong removedCount(int number) {
         int at = number - firstSegment().number() + removedCounts.size();
         return 0 <= at && at < removedCounts.size()
@@ -158,7 +159,9 @@ public record TopicMetadata(
                 : OptionalLong.empty();
     }
 
-    /** Whether a reader at that place needs nothing of the segments before that one. */
+    /**
+     * Returns whether a reader at the given position has passed all segments before the given one.
+     */
     public boolean isBehind(CursorPosition place, int number) {
         return place.segment() >= number
                 || place.segment() == number - 1
@@ -168,28 +171,31 @@ public record TopicMetadata(
                                 .isPresent();
     }
 
-    /** The segment that takes appends now; empty while a failover has not opened the next one. */
+    /**
+     * Returns the segment that currently accepts appends, or empty if a failover has not opened the
+     * next one yet.
+     */
     public Optional<SegmentMetadata> openSegment() {
         return Optional.of(lastSegment()).filter(last -> last.state() == SegmentState.OPEN);
     }
 
-    /** The newest segment, whatever its state. */
+    /** Returns the newest segment, regardless of its state. */
     public SegmentMetadata lastSegment() {
         return segments.get(segments.size() - 1);
     }
 
-    /** The segment of that number, if the topic has got that far and keeps it. */
+    /** Returns the given segment, or empty if it does not exist yet or has been removed. */
     public Optional<SegmentMetadata> segment(int number) {
         int at = number - firstSegment().number();
         return 0 <= at && at < segments.size() ? Optional.of(segments.get(at)) : Optional.empty();
     }
 
-    /** The newest epoch of the topic. */
+    /** Returns the latest epoch of the topic. */
     public long epoch() {
         return lastSegment().epoch();
     }
 
-    /** Segment number → exact count, of the sealed segments only. */
+    /** Returns the entry count of each sealed segment, by segment number. */
     public SortedMap<Integer, Long> sealedCounts() {
         SortedMap<Integer, Long> counts = new TreeMap<>();
         for (SegmentMetadata segment : segments) {
@@ -198,14 +204,17 @@ public record TopicMetadata(
         return counts;
     }
 
-    /** Segment number → leader node, of all segments. */
+    /** Returns the leader of each segment, by segment number. */
     public SortedMap<Integer, Integer> segmentLeaders() {
         SortedMap<Integer, Integer> leaders = new TreeMap<>();
         segments.forEach(segment -> leaders.put(segment.number(), segment.leaderNode()));
         return leaders;
     }
 
-    /** End offset of the longest run of sealed segments from the first one; 0 if there is none. */
+    /**
+     * Returns the end offset of the consecutive sealed segments at the start of the topic, or 0 if
+     * there are none.
+     */
     public long sealedEndOffset() {
         long end = firstSegment().baseOffset().orElse(0);
         for (SegmentMetadata segment : segments) {

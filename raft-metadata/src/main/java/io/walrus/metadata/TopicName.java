@@ -1,13 +1,16 @@
 package io.walrus.metadata;
 
-/** What a topic may be called: 1–128 of {@code [A-Za-z0-9._-]}, not {@code .} or {@code ..}. */
+/**
+ * Validates topic names. A name consists of 1 to 128 characters from {@code [A-Za-z0-9._-]}, and
+ * must not be {@code .} or {@code ..}.
+ */
 public final class TopicName {
-    /** Longest name, in characters; they are all ASCII. */
+    /** The maximum length of a name, in ASCII characters. */
     public static final int LENGTH_MAX = 128;
 
     private TopicName() {}
 
-    /** Whether that is a topic's name. Looks at the length before it looks at the characters. */
+    /** Returns whether the name is valid. The length is checked before the characters. */
     public static boolean isValid(String name) {
         if (name.isEmpty() || name.length() > LENGTH_MAX || name.equals(".") || name.equals("..")) {
             return false;

@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The newest state, and where it may differ from the one that was told before: with many topics,
- * most changes are about one.
+ * The latest state, and the topics in which it may differ from the previously reported state. Most
+ * changes affect one topic, so a listener rarely has to examine them all.
  *
- * @param view the state as it is now
- * @param topics the only topics that may have changed, come or gone, by name; empty if any of them,
- *     or a node, may have
+ * @param view the current state
+ * @param topics the names of the only topics that may have been changed, created or deleted; empty
+ *     if any topic or node may have changed
  */
 public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
 
@@ -22,7 +22,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
         topics = topics.map(names -> Collections.unmodifiableSet(new TreeSet<>(names)));
     }
 
-    /** A change of whatever it be. */
+    /** Returns a change that may affect any topic or node. */
     public static ViewChange whole(ClusterMetadata view) {
         return new ViewChange(view, Optional.empty());
     }

@@ -1,8 +1,8 @@
 package io.walrus.metadata.raft;
 
 /**
- * This node's cluster was given up, and a new one was recovered from another node's directory. The
- * node was refused. Starting it again does not help.
+ * Thrown when this node is rejected because its cluster was abandoned and a new one was recovered
+ * from another node's directory. Restarting the node does not help.
  */
 public final class ClusterReplacedException extends RuntimeException {
     private static final long serialVersionUID = 1L;

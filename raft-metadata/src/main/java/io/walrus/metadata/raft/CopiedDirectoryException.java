@@ -1,8 +1,9 @@
 package io.walrus.metadata.raft;
 
 /**
- * This node's metadata directory is a copy: the member that it belongs to lives somewhere else, or
- * was started since. This node was not let in; starting it again does not help.
+ * Thrown when this node is rejected because its metadata directory is a copy: the original member
+ * is running elsewhere, or has been started since the copy was made. Restarting the node does not
+ * help.
  */
 public final class CopiedDirectoryException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,8 +1,8 @@
 package io.walrus.metadata.raft;
 
 /**
- * The member was not started; nothing on disk was changed. The message says what was expected, what
- * was found and what to do.
+ * Thrown when a member cannot start. Nothing on disk has been changed. The message explains the
+ * problem and what to do about it.
  */
 public final class MetadataStartException extends RuntimeException {
     private static final long serialVersionUID = 1L;

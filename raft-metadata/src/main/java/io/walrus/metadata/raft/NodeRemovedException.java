@@ -1,11 +1,12 @@
 package io.walrus.metadata.raft;
 
 /**
- * This node was a member of its cluster and is none any more: it left, was removed, or another
- * directory took its number. A leader that a majority confirmed said so.
+ * Thrown when this node is no longer a member of its cluster, because it left, was removed, or was
+ * replaced by another directory with the same node id. This was reported by a leader that a
+ * majority confirmed.
  *
- * <p>What is in the data directory is as it was. Started with somebody to join, the node asks to be
- * let in again, with what it holds; with an empty directory it joins as a new one.
+ * <p>The data directory is unchanged. If the node is restarted with an address to join, it asks to
+ * rejoin with its existing data. With an empty directory, it joins as a new node.
  */
 public final class NodeRemovedException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -25,10 +25,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One member of the metadata cluster: the replicated state, this node's lease, and the membership.
+ * One member of the metadata cluster, which provides the replicated state, this node's lease, and
+ * membership changes.
  *
- * <p>Any thread may call any method; nothing blocks. Stages complete on threads of this member: do
- * not block there.
+ * <p>All instance methods are thread-safe and non-blocking. Stages complete on the member's own
+ * threads, which must not be blocked.
  */
 public final class RaftMetadata implements MetadataService {
 
@@ -41,10 +42,10 @@ public final class RaftMetadata implements MetadataService {
     /**
      * Checks the directory's identity, binds the metadata port and starts the member.
      *
-     * <p>Completes when the port is bound and the state on disk is loaded; {@link #ready()} says
-     * when the node is in the cluster. Fails with {@link MetadataStartException} when the directory
-     * belongs to another node or cluster, when another process holds it, or when there is nothing
-     * to join and bootstrap is not allowed.
+     * <p>The stage completes when the port is bound and the state has been loaded from disk. Use
+     * {@link #ready()} to wait until the node has joined the cluster. The stage fails with {@link
+     * MetadataStartException} if the directory belongs to another node or cluster, if another
+     * process has locked it, or if there is no address to join and bootstrap is not allowed.
      */
     public static CompletionStage<RaftMetadata> start(Vertx vertx, RaftMetadataOptions options) {
         RaftMetadataOptions settings = new RaftMetadataOptions(options);
@@ -68,11 +69,11 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Completes when this node is a voting member, registered with its current addresses and boot,
-     * and has seen a leader. Joining is retried until then; it fails only when the member stops
-     * before, with {@link NodeRemovedException} when the node was removed from its cluster and has
-     * no member to join, and with {@link OutdatedDirectoryException} when its directory is an old
-     * copy.
+     * Completes when this node is a voting member, is registered with its current addresses and
+     * boot, and has seen a leader. Joining is retried until then. The stage fails if the member
+     * stops first, with {@link NodeRemovedException} if the node was removed from its cluster and
+     * has no address to join, and with {@link OutdatedDirectoryException} if its directory is an
+     * old copy.
      */
     public CompletionStage<Void> ready() {
         return lifecycle.ready.minimalCompletionStage();
@@ -110,17 +111,17 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Who this is towards leases: node, store and boot. The boot is 0 until the node knows its
-     * cluster.
+     * Returns the node, store and boot under which this member holds its lease. The boot is 0 until
+     * the node knows its cluster.
      */
     public LeaseHolder holder() {
         return lifecycle.holder();
     }
 
     /**
-     * From this moment of the options' monotonic clock on, this node must not acknowledge a write,
-     * unless a later call says a later moment. Read it before {@link #view()} and hand both to
-     * {@code LeaseGate}. One volatile read.
+     * Returns the time, on the monotonic clock from the options, from which this node must not
+     * acknowledge writes. A later call may return a later deadline. Read it before {@link #view()},
+     * and pass both to {@code LeaseGate}. The call costs one volatile read.
      */
     public long leaseDeadlineNanos() {
         ClusterMember member = lifecycle.member();
@@ -130,8 +131,8 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * The nodes that may be given new segments: the metadata leader counted them as alive at the
-     * last heartbeat, and none of them drains as far as this node's view shows.
+     * Returns the nodes that can be assigned new segments: those that the metadata leader
+     * considered live at the last heartbeat and that are not draining in this node's view.
      */
     public SortedSet<Integer> liveNodes() {
         ClusterMember member = lifecycle.member();
@@ -144,16 +145,19 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Has this node given nothing new until {@link #undrain()} or its next start. Asks the cluster
-     * until it has agreed, and completes then: from there on {@link #view()} shows all that this
-     * node was and will be given. Fails when {@link #undrain()} comes first; does not complete when
-     * the member closes before.
+     * Stops new segments from being assigned to this node until {@link #undrain()} is called or the
+     * node restarts. The request is retried until the cluster commits it. When the stage completes,
+     * {@link #view()} includes every segment assigned to this node. The stage fails if {@link
+     * #undrain()} is called first, and never completes if the member is closed first.
      */
     public CompletionStage<Void> drain() {
         return whileOpen(ClusterMember::drain);
     }
 
-    /** This node may be given new segments again; completes and fails as {@link #drain()} does. */
+    /**
+     * Allows new segments to be assigned to this node again. The stage completes and fails as
+     * described for {@link #drain()}.
+     */
     public CompletionStage<Void> undrain() {
         return whileOpen(ClusterMember::undrain);
     }
@@ -165,7 +169,7 @@ public final class RaftMetadata implements MetadataService {
                 : onCallbackThread(what.apply(member));
     }
 
-    /** How the cluster stands, as this node knows it. No IO. */
+    /** Returns the status of the cluster as this node knows it, without any I/O. */
     public RaftStatus status() {
         ClusterMember member = lifecycle.member();
         return member == null
@@ -174,65 +178,69 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Refuses a member's directory that a newer release has written, with nothing changed; {@link
-     * #start} does so too. For programs that open other files of the same release first. Blocking.
+     * Checks that a member's directory was not written by a newer release, without changing it.
+     * {@link #start} makes the same check; call this method if you open other files of the same
+     * release first. This method blocks.
      *
-     * @throws MetadataStartException naming the file, the format found and the one known
+     * @throws MetadataStartException if a file has a newer format; the message names the file, its
+     *     format and the supported format
      */
     public static void checkFormats(Path dataDir) {
         FormatVersions.check(dataDir);
     }
 
     /**
-     * A port at that address that nobody listens on in this moment, out of the range that systems
-     * give to outgoing connections: for members that must come back under their address.
+     * Returns a port that is currently free on the given host and is outside the ephemeral port
+     * range, for a member that must restart at the same address.
      *
-     * <p>Any thread; opens and closes a socket.
+     * <p>This method is thread-safe. It opens and closes a socket.
      *
-     * @throws IOException if the address is not one of this machine, or nothing is free
+     * @throws IOException if the host is not an address of this machine, or no port is free
      */
     public static int freePort(String host) throws IOException {
         return FreePort.free(host);
     }
 
-    /** The port the metadata server is bound to. */
+    /** Returns the port to which the metadata server is bound. */
     public int actualPort() {
         return lifecycle.boundPort();
     }
 
     /**
-     * Removes a node from the cluster, and gives up what only it holds: from the voters and from
-     * the state. Refused while it leads a segment that is not sealed, and for the last voter. Works
-     * on every node. Stop the node afterwards: started again with somebody to join, it joins; with
-     * nobody, it fails with {@link NodeRemovedException}.
+     * Removes a node from the voters and from the state, and abandons any entries that only it
+     * holds. The request is refused for the last voter, and while the node leads an unsealed
+     * segment. It can be made on any node.
+     *
+     * <p>Stop the removed node afterwards. If it is restarted with an address to join, it rejoins;
+     * otherwise it fails with {@link NodeRemovedException}.
      */
     public CompletionStage<Outcome> leave(int nodeId) {
         return asMember(member -> member.requests.leave(nodeId));
     }
 
     /**
-     * Removes a node as {@link #leave} does, unless it holds entries that no other node has: that
-     * is refused as {@link RefusalCode#ONLY_COPY}, and the node stays a member. The cluster decides
-     * it together with the removal, so that nothing can be written in between.
+     * Removes a node like {@link #leave}, unless it holds entries that no other node has. In that
+     * case the request is refused with {@link RefusalCode#ONLY_COPY}, and the node remains a
+     * member. The check and the removal are atomic, so nothing can be written between them.
      */
     public CompletionStage<Outcome> retire(int nodeId) {
         return asMember(member -> member.requests.retire(nodeId));
     }
 
     /**
-     * Removes a node that is gone for good, and gives up what only its store knows: segments that
-     * it was leading stay without a count. Refused as {@link RefusalCode#NODE_ALIVE} while it may
-     * hold a lease, and while its segments are still being given to others. Works on every other
-     * node.
+     * Removes a node that is permanently down, and abandons the data that only its store has. The
+     * segments that it was leading are left without an entry count. The request is refused with
+     * {@link RefusalCode#NODE_ALIVE} while the node may hold a lease or its segments are still
+     * being reassigned. It can be made on any other node.
      */
     public CompletionStage<Outcome> expel(int nodeId) {
         return asMember(member -> member.requests.expel(nodeId));
     }
 
     /**
-     * Removes a node as {@link #expel} does, unless it holds entries that no other node has: that
-     * is refused as {@link RefusalCode#ONLY_COPY}. A node that may be alive is refused as such,
-     * whatever it holds.
+     * Removes a node like {@link #expel}, but refuses with {@link RefusalCode#ONLY_COPY} if the
+     * node holds entries that no other node has. If the node may still be alive, that refusal takes
+     * precedence.
      */
     public CompletionStage<Outcome> expelUnneeded(int nodeId) {
         return asMember(member -> member.requests.expelUnneeded(nodeId));
@@ -251,30 +259,34 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Asks the metadata leader to hand its role to that node; fails if it is no voter or cannot
-     * take over.
+     * Asks the metadata leader to transfer leadership to the given node. The stage fails if that
+     * node is not a voter or cannot take over.
      */
     public CompletionStage<Void> transferLeadership(int nodeId) {
         return whileOpen(member -> member.requests.transfer(nodeId));
     }
 
-    /** Takes a snapshot of this node's state and cuts its log; completes when it is on disk. */
+    /**
+     * Takes a snapshot of this node's state and truncates its log. The stage completes when the
+     * snapshot is on disk.
+     */
     public CompletionStage<Void> snapshot() {
         return whileOpen(ClusterMember::snapshot);
     }
 
     /**
-     * Fails with the cause when this member stops by itself: damaged disk, diverged state, or
-     * {@link NodeRemovedException}, {@link CopiedDirectoryException}, {@link
-     * OutdatedDirectoryException} or {@link ClusterReplacedException}. Never completes otherwise.
+     * Returns a stage that fails if this member stops unexpectedly, and otherwise never completes.
+     * The cause is a damaged disk, a diverged state, {@link NodeRemovedException}, {@link
+     * CopiedDirectoryException}, {@link OutdatedDirectoryException} or {@link
+     * ClusterReplacedException}.
      */
     public CompletionStage<Void> failure() {
         return lifecycle.failure.minimalCompletionStage();
     }
 
     /**
-     * Stops the member; completes when its threads, port and locks are gone. May be called twice.
-     * The directory can be started again.
+     * Stops the member. The stage completes when its threads, port and locks have been released,
+     * after which a member can be started on the directory again. This method is idempotent.
      */
     public CompletionStage<Void> close() {
         return lifecycle.close().minimalCompletionStage();

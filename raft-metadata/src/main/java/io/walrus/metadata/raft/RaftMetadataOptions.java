@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
- * Settings of one member. Fluent; read once by {@link RaftMetadata#start}, later changes have no
- * effect. Not thread-safe.
+ * The settings of one member. {@link RaftMetadata#start} reads them once, so later changes have no
+ * effect. This class is not thread-safe.
  */
 public final class RaftMetadataOptions {
     private int nodeId = 1;
@@ -69,7 +69,10 @@ public final class RaftMetadataOptions {
         return nodeId;
     }
 
-    /** This node's id, from 1; default 1. A data directory belongs to one node id for ever. */
+    /**
+     * Sets this node's id, which must be at least 1. The default is 1. A data directory permanently
+     * belongs to one node id.
+     */
     public RaftMetadataOptions nodeId(int value) {
         nodeId = value;
         return this;
@@ -79,7 +82,7 @@ public final class RaftMetadataOptions {
         return dataDir;
     }
 
-    /** Directory of this member alone; created if it is missing. */
+    /** Sets the directory for this member's exclusive use. It is created if it does not exist. */
     public RaftMetadataOptions dataDir(Path value) {
         dataDir = Objects.requireNonNull(value);
         return this;
@@ -90,8 +93,8 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * The one address the metadata port is bound to; default 127.0.0.1. An IPv6 address may stand
-     * in brackets.
+     * Sets the address to which the metadata port is bound. The default is 127.0.0.1. An IPv6
+     * address may be enclosed in brackets.
      */
     public RaftMetadataOptions raftHost(String value) {
         raftHost = Objects.requireNonNull(value);
@@ -103,8 +106,8 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * Metadata port; 0 takes a free one at the first start, and the same one again later. A member
-     * may come back at another port or host: the others find it again.
+     * Sets the metadata port. With 0, the member picks a free port at its first start and reuses it
+     * later. If a member restarts on a different port or host, the others find it again.
      */
     public RaftMetadataOptions raftPort(int value) {
         raftPort = value;
@@ -115,7 +118,9 @@ public final class RaftMetadataOptions {
         return advertiseHost.isEmpty() ? raftHost : advertiseHost;
     }
 
-    /** Host under which the others reach the metadata port; default: the bound one. */
+    /**
+     * Sets the host at which other members reach the metadata port. The default is the bound host.
+     */
     public RaftMetadataOptions advertiseHost(String value) {
         advertiseHost = Objects.requireNonNull(value);
         return this;
@@ -125,7 +130,10 @@ public final class RaftMetadataOptions {
         return advertisePort;
     }
 
-    /** Port under which the others reach the metadata port; 0, the default, is the bound one. */
+    /**
+     * Sets the port at which other members reach the metadata port. The default, 0, means the bound
+     * port.
+     */
     public RaftMetadataOptions advertisePort(int value) {
         advertisePort = value;
         return this;
@@ -135,7 +143,7 @@ public final class RaftMetadataOptions {
         return clientHost;
     }
 
-    /** Host that clients of this node connect to, as registered in the state. */
+    /** Sets the host that is registered in the state for clients of this node to connect to. */
     public RaftMetadataOptions clientHost(String value) {
         clientHost = Objects.requireNonNull(value);
         return this;
@@ -145,7 +153,7 @@ public final class RaftMetadataOptions {
         return clientPort;
     }
 
-    /** Port that clients of this node connect to, as registered in the state. */
+    /** Sets the port that is registered in the state for clients of this node to connect to. */
     public RaftMetadataOptions clientPort(int value) {
         clientPort = value;
         return this;
@@ -156,8 +164,9 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * Metadata addresses, {@code host:port} or {@code [::1]:port}, of any members to join. A store
-     * that is in a cluster asks them where the others are when it cannot find them.
+     * Sets the metadata addresses of existing members to join, as {@code host:port} or {@code
+     * [::1]:port}. A node that is already a member uses them to locate the others if it cannot
+     * reach them.
      */
     public RaftMetadataOptions join(List<String> value) {
         join = List.copyOf(value);
@@ -169,8 +178,8 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * The id of the only cluster that this member may join, for a node that already holds entries
-     * of it. The default is empty, which allows any cluster.
+     * Sets the id of the only cluster that this member may join, for a node that already holds
+     * entries of that cluster. The default is empty, which allows any cluster.
      */
     public RaftMetadataOptions expectedCluster(String value) {
         expectedCluster = Objects.requireNonNull(value);
@@ -182,21 +191,25 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * Whether an empty directory may found a new cluster, when there is nobody to join; default no.
+     * Sets whether a member with an empty directory and no address to join may found a new cluster.
+     * The default is false.
      */
     public RaftMetadataOptions bootstrap(boolean value) {
         bootstrap = value;
         return this;
     }
 
-    /** Always so for a port that is chosen at the start. */
+    /**
+     * Returns whether the address is new, which is always true of a port that is chosen at startup.
+     */
     public boolean isAddressNew() {
         return isAddressNew || raftPort == 0 && advertisePort == 0;
     }
 
     /**
-     * Whether no member can ever have had this node's address; default no: then a founder listens
-     * for a moment whether members of another cluster miss one there.
+     * Declares that no member can ever have used this node's address. The default is false, in
+     * which case a founding node first listens briefly for members of another cluster that expect a
+     * member at this address.
      */
     public RaftMetadataOptions addressNew(boolean value) {
         isAddressNew = value;
@@ -207,7 +220,10 @@ public final class RaftMetadataOptions {
         return replicationFactor;
     }
 
-    /** Copies of a segment, fixed when the cluster is founded; default 1. */
+    /**
+     * Sets the number of replicas per segment that is recorded when the cluster is founded. The
+     * default is 1.
+     */
     public RaftMetadataOptions replicationFactor(int value) {
         replicationFactor = value;
         return this;
@@ -217,7 +233,10 @@ public final class RaftMetadataOptions {
         return ackQuorum;
     }
 
-    /** Durable copies before an ack, fixed when the cluster is founded; default 1. */
+    /**
+     * Sets the number of replicas that must durably store an entry before it is acknowledged. It is
+     * recorded when the cluster is founded. The default is 1.
+     */
     public RaftMetadataOptions ackQuorum(int value) {
         ackQuorum = value;
         return this;
@@ -227,7 +246,10 @@ public final class RaftMetadataOptions {
         return electionTimeoutMillis;
     }
 
-    /** Silence of the metadata leader after which the others elect a new one; default 500. */
+    /**
+     * Sets how long members wait without hearing from the metadata leader before they elect a new
+     * one. The default is 500 ms.
+     */
     public RaftMetadataOptions electionTimeoutMillis(int value) {
         electionTimeoutMillis = value;
         return this;
@@ -237,7 +259,7 @@ public final class RaftMetadataOptions {
         return heartbeatMillis;
     }
 
-    /** How often a node renews its lease; default 100. */
+    /** Sets how often a node renews its lease. The default is 100 ms. */
     public RaftMetadataOptions heartbeatMillis(int value) {
         heartbeatMillis = value;
         return this;
@@ -247,7 +269,10 @@ public final class RaftMetadataOptions {
         return leaseMillis;
     }
 
-    /** How long a silent node keeps its segments; default 1500. The same on all members. */
+    /**
+     * Sets how long an unresponsive node keeps its segments. The default is 1500 ms. All members
+     * must use the same value.
+     */
     public RaftMetadataOptions leaseMillis(long value) {
         leaseMillis = value;
         return this;
@@ -257,7 +282,10 @@ public final class RaftMetadataOptions {
         return leaseMarginMillis;
     }
 
-    /** How much earlier than that the node itself stops; default 150. */
+    /**
+     * Sets how long before its lease expires a node stops acknowledging writes. The default is 150
+     * ms.
+     */
     public RaftMetadataOptions leaseMarginMillis(long value) {
         leaseMarginMillis = value;
         return this;
@@ -267,7 +295,10 @@ public final class RaftMetadataOptions {
         return proposalTimeoutMillis;
     }
 
-    /** After this long a proposal without an answer is Unknown; default 5000. */
+    /**
+     * Sets how long a proposal waits for a response before its outcome is {@code Unknown}. The
+     * default is 5000 ms.
+     */
     public RaftMetadataOptions proposalTimeoutMillis(long value) {
         proposalTimeoutMillis = value;
         return this;
@@ -278,7 +309,8 @@ public final class RaftMetadataOptions {
     }
 
     /**
-     * A snapshot is taken, and the log cut, when it has grown by this many entries; default 10000.
+     * Sets the number of new log entries after which a snapshot is taken and the log is truncated.
+     * The default is 10000.
      */
     public RaftMetadataOptions snapshotEveryEntries(long value) {
         snapshotEveryEntries = value;
@@ -289,7 +321,10 @@ public final class RaftMetadataOptions {
         return sharedSecret;
     }
 
-    /** What every member must know to be heard; empty is allowed on a loopback address only. */
+    /**
+     * Sets the secret with which members authenticate each other. It may be empty only on a
+     * loopback address, unless {@link #allowInsecure(boolean)} is set.
+     */
     public RaftMetadataOptions sharedSecret(String value) {
         sharedSecret = Objects.requireNonNull(value);
         return this;
@@ -299,7 +334,10 @@ public final class RaftMetadataOptions {
         return allowInsecure;
     }
 
-    /** Whether a port that other hosts can reach may be opened without a secret; default no. */
+    /**
+     * Sets whether a port that other hosts can reach may be opened without a secret. The default is
+     * false.
+     */
     public RaftMetadataOptions allowInsecure(boolean value) {
         allowInsecure = value;
         return this;
@@ -309,7 +347,9 @@ public final class RaftMetadataOptions {
         return nanoClock;
     }
 
-    /** Monotonic nanoseconds for leases; default {@link System#nanoTime}. */
+    /**
+     * Sets the monotonic nanosecond clock used for leases. The default is {@link System#nanoTime}.
+     */
     public RaftMetadataOptions nanoClock(LongSupplier value) {
         nanoClock = Objects.requireNonNull(value);
         return this;
@@ -319,7 +359,10 @@ public final class RaftMetadataOptions {
         return featureLevel;
     }
 
-    /** What this member says that it understands; tests make an older one of it. */
+    /**
+     * Sets the feature level that this member advertises. Tests use it to simulate an older
+     * release.
+     */
     public RaftMetadataOptions featureLevel(int value) {
         featureLevel = value;
         return this;

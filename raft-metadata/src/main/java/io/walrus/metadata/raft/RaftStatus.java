@@ -5,21 +5,21 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
- * How the metadata cluster stands, as this node knows it; on a follower the leader's part is as old
- * as its last heartbeat.
+ * The status of the metadata cluster as this node knows it. On a follower, the values that come
+ * from the leader date from its last heartbeat.
  *
- * @param nodeId this node
+ * @param nodeId this node's id
  * @param role {@code Leader}, {@code Follower}, {@code Learner} or {@code Candidate}
- * @param term current Raft term
- * @param leader node id of the leader; 0 if none is known
- * @param lastLogIndex newest log entry of this node
- * @param lastAppliedIndex newest entry in this node's state
- * @param voters node ids of the voting members
- * @param learners node ids of the members that only listen
- * @param replicatedIndex node id → newest log entry that the member has, as the leader sees it; the
- *     leader included
- * @param featureLevels node id → the {@link io.walrus.metadata.FeatureLevel} that the node
- *     understands, as it said to this one; without those that never spoke to it
+ * @param term the current Raft term
+ * @param leader the leader's node id; 0 if no leader is known
+ * @param lastLogIndex the index of the last entry in this node's log
+ * @param lastAppliedIndex the index of the last entry applied to this node's state
+ * @param voters the node ids of the voting members
+ * @param learners the node ids of the non-voting members
+ * @param replicatedIndex the index of the last log entry that each member has according to the
+ *     leader, by node id; includes the leader
+ * @param featureLevels the {@link io.walrus.metadata.FeatureLevel} that each node has advertised,
+ *     by node id; omits nodes that have never contacted this one
  */
 public record RaftStatus(
         int nodeId,
@@ -33,7 +33,7 @@ public record RaftStatus(
         SortedMap<Integer, Long> replicatedIndex,
         SortedMap<Integer, Integer> featureLevels) {
 
-    /** A status that does not say what the members understand. */
+    /** Creates a status without feature levels. */
     public RaftStatus(
             int nodeId,
             String role,

@@ -1,11 +1,12 @@
 package io.walrus.metadata.raft;
 
 /**
- * This node has founded a cluster on an empty directory, or was about to, and a member of another
- * cluster calls its address: there it is a member that has lost its directory. It has promised
- * nothing to anybody.
+ * Thrown when this node has founded a cluster on an empty directory, or was about to, and a member
+ * of another cluster contacts its address. That cluster knows this node as a member, so the node
+ * must have lost its directory. The node has not acknowledged anything.
  *
- * <p>What it founded is removed: started with that member to join, it comes back as a new store.
+ * <p>The newly founded cluster is removed. Restart the node with that member's address to join, and
+ * it returns as a new store.
  */
 public final class SecondClusterException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -13,11 +14,13 @@ public final class SecondClusterException extends RuntimeException {
     private final String memberAddress;
 
     /**
-     * @param nodeId this node
-     * @param address where this node can be called
-     * @param callerCluster the cluster of the member that called
-     * @param callerId its node there
-     * @param callerAddress where it can be called
+     * Creates the exception.
+     *
+     * @param nodeId this node's id
+     * @param address this node's metadata address
+     * @param callerCluster the cluster id of the member that made contact
+     * @param callerId that member's node id
+     * @param callerAddress that member's metadata address
      */
     public SecondClusterException(
             int nodeId, String address, String callerCluster, int callerId, String callerAddress) {
@@ -27,7 +30,10 @@ public final class SecondClusterException extends RuntimeException {
         this.memberAddress = callerAddress;
     }
 
-    /** Metadata address, {@code host:port}, of the member that called: one to join. */
+    /**
+     * Returns the metadata address, as {@code host:port}, of the member that made contact. Use it
+     * as the address to join.
+     */
     public String memberAddress() {
         return memberAddress;
     }

@@ -1,8 +1,9 @@
 /**
- * The metadata of a real cluster: replicated by Raft, kept on disk, spoken over the metadata port.
+ * The implementation of the metadata service, which replicates the state with Raft over the
+ * metadata port and stores it on disk.
  *
- * <p>The entry point is {@link io.walrus.metadata.raft.RaftMetadata}; anybody may call it, on any
- * thread, and nothing in it blocks the caller. The packages below this one are internal. Nothing
- * else knows the Raft library, and nothing here touches a topic's entries.
+ * <p>The entry point is {@link io.walrus.metadata.raft.RaftMetadata}, which is thread-safe and
+ * non-blocking. The subpackages are internal. No other package depends on the Raft library, and
+ * this package never handles the entries of a topic.
  */
 package io.walrus.metadata.raft;
