@@ -107,7 +107,7 @@ class EmbeddingTest {
                         () ->
                                 NodeFixture.await(
                                         client.put("events", Buffer.buffer(new byte[1_001]))))
-                .hasMessageContaining("expected a request of 1000 bytes at most, got 1001");
+                .hasMessageContaining("a request must be at most 1000 bytes, got 1001");
         var puts = new ArrayList<Future<Void>>();
         for (int i = 0; i < 5_000; i++) {
             puts.add(client.put("events", Buffer.buffer("" + i)));

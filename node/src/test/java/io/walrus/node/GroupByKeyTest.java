@@ -98,7 +98,7 @@ class GroupByKeyTest {
             assertThat(wire.ask("GROUPSET orders any 1 0 3 dead")).isEqualTo("OK");
             assertThat(wire.ask("GROUPKEY orders any 1 0 3 dead"))
                     .startsWith("ERR BAD_REQUEST ")
-                    .contains("not in order by key");
+                    .contains("without ordering by key");
         }
     }
 

@@ -26,7 +26,7 @@ class NamedCursorTest {
             assertThat(client.ask("COMMIT events me 1 1"))
                     .startsWith("ERR CURSOR_BACK ")
                     .endsWith(
-                            "stands at 1:2 and never goes back to 1:1 by a commit (SEEK moves it back)");
+                            "is at 1:2 and cannot be moved back to 1:1 by a commit (SEEK moves it back)");
             assertThat(client.ask("SEEK events me 1 1 1 0"))
                     .startsWith("ERR CURSOR_MOVED ")
                     .contains("1:2");
@@ -39,7 +39,7 @@ class NamedCursorTest {
             assertThat(client.ask("COMMIT events me 1 2")).isEqualTo("OK");
             assertThat(client.ask("COMMIT events me 9 0"))
                     .isEqualTo(
-                            "ERR BAD_REQUEST a cursor cannot stand at 9:0, events has no such place; STATE tells its segments");
+                            "ERR BAD_REQUEST a cursor cannot be placed at 9:0 because events has no such position; STATE tells its segments");
             assertThat(client.ask("COMMIT other me 1 0")).startsWith("ERR NO_TOPIC ");
             assertThat(client.ask("CURSOR events me")).isEqualTo("OK 1 2");
             assertThat(client.ask("CURSORS events"))

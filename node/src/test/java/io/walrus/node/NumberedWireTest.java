@@ -40,7 +40,7 @@ class NumberedWireTest {
             assertThat(client.ask("APPENDP events 1 5 0 2 \1\0\0\0a\1\0\0\0b")).isEqualTo("OK 1 0");
             assertThat(client.ask("APPENDP events 1 5 1 2 \1\0\0\0b\1\0\0\0c"))
                     .startsWith("ERR UNKNOWN ")
-                    .contains("has the first 1 of these 2 entries already");
+                    .contains("already has the first 1 of these 2 entries");
             assertThat(client.ask("APPENDP events 1 5 2" + A)).isEqualTo("OK 1 2");
         }
     }

@@ -79,7 +79,7 @@ class OneNodeWireTest {
     @Test
     void missingPlaceIsNamedInTheRefusal() {
         client.ask("REGISTER events");
-        assertThat(client.ask("COMMIT events me 9 5")).startsWith("ERR ").contains(" 9:5, ");
+        assertThat(client.ask("COMMIT events me 9 5")).startsWith("ERR ").contains(" at 9:5 ");
     }
 
     @Test

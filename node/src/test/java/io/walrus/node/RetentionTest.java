@@ -101,7 +101,7 @@ final class RetentionTest {
             assertThat(client.ask("READ logs 1 0 1000")).startsWith("OK 3 2 2 ").contains("3a");
             assertThat(client.ask("FETCH logs 1 0"))
                     .startsWith("ERR GONE ")
-                    .endsWith("the first entry left is at 3:0");
+                    .endsWith("the oldest remaining entry is at 3:0");
             assertThat(client.ask("FETCH logs 3 1")).isEqualTo("OK 2 3b");
             assertThat(client.ask("WAIT logs 1 0 60000")).isEqualTo("OK");
             assertThat(client.ask("PLACE logs 0")).isEqualTo("OK 3 0");

@@ -157,7 +157,7 @@ class ThreeNodesTest {
         assertThat(state.get("sealing_segments").get("1").asInt()).isEqualTo(leader);
         assertThat(ask(other, "GET events"))
                 .startsWith("ERR NO_LEADER")
-                .contains("node " + leader + " is missed");
+                .contains("waiting for its leader, node " + leader + ",");
 
         nodes.set(leader - 1, restartedQuietly(leader));
         nodes.get(leader - 1).awaitReady();

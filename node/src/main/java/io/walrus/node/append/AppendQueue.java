@@ -154,8 +154,7 @@ final class AppendQueue {
     private static AppendResult.Failed overtaken() {
         return new AppendResult.Failed(
                 ErrorCode.NO_LEADER,
-                "the leader could not write it and has written a later one since; nothing was"
-                        + " stored, try again");
+                "the leader could not write this append and has since written a later one; nothing was stored, try again");
     }
 
     /** Sends or keeps an append; returns what to run after the lock is released. */
@@ -210,7 +209,7 @@ final class AppendQueue {
                         ErrorCode.NO_TOPIC,
                         "unknown topic: "
                                 + ids
-                                + ", so it was deleted and created again; nothing was stored")
+                                + ", so the topic was deleted and recreated; nothing was stored")
                 : new AppendResult.Failed(
                         ErrorCode.NO_LEADER,
                         "this node does not know the topic yet: "
@@ -290,7 +289,7 @@ final class AppendQueue {
         if (reply instanceof Reply.Err err) {
             return new AppendResult.Failed(err.code(), err.message());
         }
-        return new AppendResult.Failed(ErrorCode.UNKNOWN, "the leader gave a strange answer");
+        return new AppendResult.Failed(ErrorCode.UNKNOWN, "the leader sent an unexpected reply");
     }
 
     private synchronized void noteStored(PendingAppend append) {

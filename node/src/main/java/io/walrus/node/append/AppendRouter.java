@@ -130,7 +130,9 @@ public final class AppendRouter {
                 Route.Remote leader, AppendRequest request, Consumer<ForwardedAppend> whenDone) {
             Optional<NodeMetadata> node = metadata.view().node(leader.node());
             if (node.isEmpty()) {
-                whenDone.accept(AppendQueue.nothingDone(request, "the leader is not a member"));
+                whenDone.accept(
+                        AppendQueue.nothingDone(
+                                request, "the leader is not a member of the cluster"));
                 return;
             }
             ProducerSequence first = request.first();

@@ -20,10 +20,12 @@ final class NoLeaderFailure {
     private static String reason(int wanted, Route route) {
         int last = route.segmentNumber();
         if (wanted > last) {
-            return "segment %d is not open yet, the topic's last one is %d".formatted(wanted, last);
+            return "segment %d is not open yet (the topic's latest segment is %d)"
+                    .formatted(wanted, last);
         }
         if (0 < wanted && wanted < last) {
-            return "segment %d is closed, the topic's last one is %d".formatted(wanted, last);
+            return "segment %d is closed (the topic's latest segment is %d)"
+                    .formatted(wanted, last);
         }
         if (route instanceof Route.Opening) {
             return "segment " + last + " is being opened";
@@ -33,6 +35,6 @@ final class NoLeaderFailure {
         }
         return route instanceof Route.Remote remote
                 ? "segment %d is led by node %d".formatted(last, remote.node())
-                : "segment " + last + " did not take the append";
+                : "segment " + last + " did not accept the append";
     }
 }

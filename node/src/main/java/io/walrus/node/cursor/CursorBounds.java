@@ -51,7 +51,7 @@ public final class CursorBounds {
                 : Optional.of(
                         new Reply.Err(
                                 ErrorCode.BAD_REQUEST,
-                                "segment %d of %s ends at %d:%d, a cursor cannot stand behind that at %s"
+                                "segment %d of %s ends at %d:%d, so a cursor cannot be placed at %s"
                                         .formatted(
                                                 place.segment(),
                                                 topic.name(),

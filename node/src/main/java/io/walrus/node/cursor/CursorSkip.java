@@ -85,7 +85,7 @@ public final class CursorSkip {
             return CompletableFuture.completedFuture(
                     new Reply.Err(
                             ErrorCode.CURSOR_BACK,
-                            "the shared cursor of %s stands at %s and never goes back to %s"
+                            "the shared cursor of %s is at %s and cannot move back to %s"
                                     .formatted(topic.name(), at, to)));
         }
         return bounds.refusal(topic, to)

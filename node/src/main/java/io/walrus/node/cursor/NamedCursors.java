@@ -124,25 +124,31 @@ public final class NamedCursors {
             if (refused.code() == RefusalCode.CURSOR_MOVED) {
                 return new Reply.Err(
                         ErrorCode.CURSOR_MOVED,
-                        "cursor %s stands elsewhere: expected %s, found %s"
+                        "cursor %s is not at the expected position: expected %s, found %s"
                                 .formatted(cursor, refused.expected(), refused.found()));
             }
             if (refused.code() == RefusalCode.CURSOR_BEHIND) {
                 return new Reply.Err(
                         ErrorCode.CURSOR_BACK,
-                        "cursor %s stands at %s and never goes back to %s by a commit (SEEK moves it back)"
+                        "cursor %s is at %s and cannot be moved back to %s by a commit (SEEK moves it back)"
                                 .formatted(cursor, refused.found(), refused.expected()));
+            }
+            if (refused.code() == RefusalCode.TOO_MANY_CURSORS) {
+                return new Reply.Err(
+                        ErrorCode.BAD_REQUEST,
+                        "cannot create cursor %s of %s: there can be %s; reuse an existing cursor"
+                                .formatted(cursor, topic.name(), refused.expected()));
             }
             if (refused.code() == RefusalCode.CURSOR_BEYOND) {
                 return new Reply.Err(
                         ErrorCode.BAD_REQUEST,
-                        "a cursor cannot stand at %s, %s has no such place; STATE tells its segments"
+                        "a cursor cannot be placed at %s because %s has no such position; STATE tells its segments"
                                 .formatted(refused.found(), topic.name()));
             }
             if (refused.code() == RefusalCode.UNKNOWN_TOPIC) {
                 return Reply.Err.unknownTopic(topic.name());
             }
         }
-        return Refusals.of(outcome, verb + " again is safe");
+        return Refusals.of(outcome, "it is safe to repeat " + verb);
     }
 }

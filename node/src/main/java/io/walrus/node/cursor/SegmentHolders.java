@@ -55,7 +55,7 @@ public final class SegmentHolders {
         return err.code() == ErrorCode.DAMAGED
                 ? new RefusedException(
                         ErrorCode.NO_LEADER,
-                        err.message() + "; try again, another replica takes over")
+                        err.message() + "; try again once another replica has taken over")
                 : failure;
     }
 }

@@ -153,7 +153,7 @@ public final class SegmentReader {
     private RefusedException notLeading(StoredSegment held) {
         return new RefusedException(
                 ErrorCode.NO_LEADER,
-                "node %d does not hold the lease of %s, so it cannot know where the topic ends; try again"
+                "node %d does not hold the lease of %s, so it cannot determine where the topic ends; try again"
                         .formatted(self.nodeId(), held));
     }
 
@@ -322,7 +322,7 @@ public final class SegmentReader {
     private static Reply.Err notNow(SegmentId segment) {
         return new Reply.Err(
                 ErrorCode.NO_LEADER,
-                "the node that holds segment %d of %s does not answer at the moment; try again"
+                "the node that holds segment %d of %s is not responding; try again"
                         .formatted(segment.number(), segment.topic()));
     }
 
@@ -338,7 +338,7 @@ public final class SegmentReader {
     public static Reply.Err removed(TopicMetadata topic, int number) {
         return new Reply.Err(
                 ErrorCode.GONE,
-                "segment %d of %s was removed by the topic's retention; the first entry left is at %s"
+                "segment %d of %s was removed by the topic's retention rule; the oldest remaining entry is at %s"
                         .formatted(number, topic.name(), topic.beginning()));
     }
 
@@ -346,9 +346,9 @@ public final class SegmentReader {
         return new Reply.Err(
                 ErrorCode.GONE,
                 known.isReplicated()
-                        ? "segment %d of %s was held by nodes %s, which lost their data directories of that time or are no members any more"
+                        ? "segment %d of %s was held by nodes %s, which have since lost their data directories or left the cluster"
                                 .formatted(segment.number(), segment.topic(), known.replicas())
-                        : "segment %d of %s was held by node %d alone, which lost its data directory of that time or is no member any more"
+                        : "segment %d of %s was held only by node %d, which has since lost its data directory or left the cluster"
                                 .formatted(segment.number(), segment.topic(), known.leaderNode()));
     }
 }

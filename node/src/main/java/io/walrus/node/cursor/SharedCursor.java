@@ -451,7 +451,6 @@ public final class SharedCursor {
     private static RefusedException standsStill() {
         return new RefusedException(
                 ErrorCode.NO_LEADER,
-                "the shared cursor stands still until the cluster has agreed to the topic's next"
-                        + " segment; try again");
+                "the shared cursor cannot move until the cluster has opened the topic's next segment; try again");
     }
 }

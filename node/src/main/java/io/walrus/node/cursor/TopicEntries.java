@@ -110,8 +110,8 @@ public final class TopicEntries implements SharedCursor.Source {
                 .map(
                         segment ->
                                 (segment.isReplicated()
-                                                ? " (segment %d is sealing: its replicas on nodes %s agree on its count)"
-                                                : " (segment %d is sealing: node %s is missed, which led it)")
+                                                ? " (segment %d is sealing: its replicas on nodes %s are still agreeing on its entry count)"
+                                                : " (segment %d is sealing: waiting for its leader, node %s, to return)")
                                         .formatted(
                                                 segment.number(),
                                                 segment.isReplicated()

@@ -155,9 +155,7 @@ final class GroupCoordinator {
                 () -> {
                     throw new RefusedException(
                             ErrorCode.AT_LIMIT,
-                            ("%s remembers at most %d dead letters that were acknowledged late, so %d"
-                                            + " of these entries may be redriven; the others are done. Run"
-                                            + " 'walrus group redrive' to make room, and hold entries for longer")
+                            ("%s remembers at most %d dead letters that were acknowledged late, so %d of these entries may still be redriven; the others are acknowledged. Run 'walrus group redrive' to make room, and use a longer hold time")
                                     .formatted(group, BuriedEntries.PLACES_MAX, withLetter.length));
                 });
     }

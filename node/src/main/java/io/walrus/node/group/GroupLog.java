@@ -34,7 +34,8 @@ final class GroupLog {
     private static final int RECORDS_MAX = 1_000;
 
     private static final AppendResult.Failed UNANSWERED =
-            new AppendResult.Failed(ErrorCode.UNKNOWN, "the group's topic gave no answer");
+            new AppendResult.Failed(
+                    ErrorCode.UNKNOWN, "the topic that stores the group's state did not respond");
 
     private record Waiting(Buffer record, CompletableFuture<Void> stored) {}
 
@@ -174,7 +175,6 @@ final class GroupLog {
         return refused.code() == ErrorCode.STORAGE_FULL
                 ? new RefusedException(refused.code(), refused.message())
                 : new RefusedException(
-                        ErrorCode.NO_LEADER,
-                        "the group goes on at the next leader of its own topic; try again");
+                        ErrorCode.NO_LEADER, "the group is moving to a new coordinator; try again");
     }
 }

@@ -28,7 +28,7 @@ final class GroupReplay {
             case GroupRecords.LETTERS -> state.letters().add(GroupRecords.letters(in));
             default ->
                     throw new IllegalStateException(
-                            "the state of a group has a record of kind %d, which this release does not know; start the node with a later one"
+                            "a group's state contains a record of kind %d, which this release does not support; start the node with a newer release"
                                     .formatted(record.getByte(0)));
         }
     }

@@ -118,7 +118,8 @@ public final class Groups {
         if (last.state() != SegmentState.OPEN || !self.opened(last)) {
             return CompletableFuture.failedStage(
                     new RefusedException(
-                            ErrorCode.NO_LEADER, "the group has no coordinator here; try again"));
+                            ErrorCode.NO_LEADER,
+                            "this node is not the group's coordinator; try again"));
         }
         var mine = new Term(last.number(), new CompletableFuture<>());
         Term term =

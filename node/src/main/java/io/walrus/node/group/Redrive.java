@@ -94,7 +94,7 @@ final class Redrive {
         if (state.letters().size() >= REDRIVEN_MAX) {
             throw new RefusedException(
                     ErrorCode.AT_LIMIT,
-                    "%d redriven entries are not done yet; let the workers finish some, then try again"
+                    "%d redriven entries are still unfinished; let the workers finish some, then try again"
                             .formatted(state.letters().size()));
         }
         // Another redrive may have passed these letters since they were read.

@@ -79,7 +79,8 @@ final class StoredState {
         synchronized (this) {
             if (state == null) {
                 throw new RefusedException(
-                        ErrorCode.NO_GROUP, "no such group; create it with GROUPSET");
+                        ErrorCode.NO_GROUP,
+                        "no such group; create it with 'walrus group create' or GROUPSET");
             }
             result = work.apply(state);
         }
@@ -191,8 +192,7 @@ final class StoredState {
             } else if (isByKey && !state.isByKey()) {
                 throw new RefusedException(
                         ErrorCode.BAD_REQUEST,
-                        "the group exists and is not in order by key, which is chosen when a group"
-                                + " is created; delete it first, or take another name");
+                        "the group already exists without ordering by key, which can only be chosen when a group is created; delete the group first, or use another name");
             } else {
                 state.set(settings);
                 stored = log.add(GroupRecords.of(settings));

@@ -92,7 +92,7 @@ public final class PeerLinks {
                         requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
                         () -> {
                             breaker.late();
-                            first.tryFail("no reply in time");
+                            first.tryFail("timed out waiting for a reply");
                         });
         answer.onComplete(ended -> cancel.run()).onComplete(first::tryComplete, first::tryFail);
         return first.future();
@@ -109,8 +109,7 @@ public final class PeerLinks {
     }
 
     private static Reply silent(NodeMetadata node) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER, "node " + node.id() + " does not answer at the moment");
+        return new Reply.Err(ErrorCode.NO_LEADER, "node " + node.id() + " is not responding");
     }
 
     /**

@@ -82,7 +82,7 @@ final class AppendBatcher {
                 settle.settle(
                         i,
                         new Reply.Err(
-                                ErrorCode.UNSUPPORTED, "this server does not serve " + request));
+                                ErrorCode.UNSUPPORTED, "this server does not support " + request));
             }
         }
         sendAll();

@@ -373,12 +373,12 @@ final class ClientSession {
         } else if (intake.pendingBytes() > 0
                 && isOver(partialSinceNanos, options.frameMillis(), nowNanos)) {
             refuseAndClose(
-                    "the rest of a frame did not come within " + options.frameMillis() + " ms");
+                    "the rest of a frame did not arrive within " + options.frameMillis() + " ms");
         } else if (options.idleMillis() > 0
                 && !isPeer
                 && isQuiet()
                 && isOver(lastRequestNanos, options.idleMillis(), nowNanos)) {
-            refuseAndClose("no request came within " + options.idleMillis() + " ms");
+            refuseAndClose("no request arrived within " + options.idleMillis() + " ms");
         }
     }
 
@@ -447,7 +447,7 @@ final class ClientSession {
 
     void refuseAndClose(ErrorCode code, String why) {
         Buffer out = Buffer.buffer();
-        ReplyWriter.append(out, new Reply.Err(code, why + "; the connection is closed"));
+        ReplyWriter.append(out, new Reply.Err(code, why + "; closing the connection"));
         socket.write(out);
         closeAfterReply();
     }

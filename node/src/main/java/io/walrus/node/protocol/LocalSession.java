@@ -251,18 +251,18 @@ final class LocalSession {
     private Reply tooLarge(long bytes) {
         return new Reply.Err(
                 ErrorCode.TOO_LARGE,
-                "expected a request of %d bytes at most, got %d; raise frameBytesMax of the node"
+                "a request must be at most %d bytes, got %d; raise the node's frameBytesMax"
                         .formatted(options.frameBytesMax(), bytes));
     }
 
     private Reply busy() {
         return new Reply.Err(
                 ErrorCode.BUSY,
-                "more than %d requests or %d bytes wait for answers; wait for some of them"
+                "more than %d requests or %d bytes are in flight; wait for some replies before sending more"
                         .formatted(options.inFlightRequestsMax(), options.inFlightBytesMax()));
     }
 
     private static Reply stopping() {
-        return new Reply.Err(ErrorCode.STOPPING, "the node, or this client of it, is closed");
+        return new Reply.Err(ErrorCode.STOPPING, "the node or this client has been closed");
     }
 }

@@ -31,9 +31,9 @@ public record ProtocolOptions(
         require(1 <= connectionsMax, "at least 1 connection", connectionsMax);
         require(1 <= inFlightRequestsMax, "at least 1 request in flight", inFlightRequestsMax);
         require(1 <= inFlightBytesMax, "at least 1 byte in flight", inFlightBytesMax);
-        require(0 <= idleMillis, "an idle time of 0 (never) or more", idleMillis);
-        require(1 <= frameMillis, "a frame time-out of at least 1 ms", frameMillis);
-        require(1 <= slowReaderMillis, "a slow-reader time-out of at least 1 ms", slowReaderMillis);
+        require(0 <= idleMillis, "an idle timeout of at least 0 (0 disables it)", idleMillis);
+        require(1 <= frameMillis, "a frame timeout of at least 1 ms", frameMillis);
+        require(1 <= slowReaderMillis, "a slow-reader timeout of at least 1 ms", slowReaderMillis);
     }
 
     private static void require(boolean ok, String expected, long found) {

@@ -165,7 +165,9 @@ public final class ProtocolVerticle extends VerticleBase {
             counts.refused();
             session.refuseAndClose(
                     ErrorCode.BUSY,
-                    "this node serves " + options.connectionsMax() + " connections already");
+                    "this node has reached its limit of "
+                            + options.connectionsMax()
+                            + " connections");
         }
     }
 

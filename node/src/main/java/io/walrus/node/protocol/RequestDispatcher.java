@@ -135,13 +135,13 @@ final class RequestDispatcher {
             return Optional.of(
                     new Reply.Err(
                             ErrorCode.BAD_TOPIC,
-                            "topics named __group.<number>.<name> hold the state of groups; ask with GROUP and change with GROUPSET"));
+                            "topics named __group.<number>.<name> are reserved for the state of groups; use the 'walrus group' commands, or GROUP and GROUPSET"));
         }
         return command.verb().access() == Verb.Access.NODES && !isPeer
                 ? Optional.of(
                         new Reply.Err(
                                 ErrorCode.FORBIDDEN,
-                                command.verb() + " is sent by the nodes of the cluster only"))
+                                "only nodes of the cluster may send " + command.verb()))
                 : gate.refusal(command.unpinned());
     }
 
@@ -254,7 +254,7 @@ final class RequestDispatcher {
         return new Reply.Err(
                 ErrorCode.UNAUTHORIZED,
                 services.access().get().wantsToken()
-                        ? "that token is not in the tokens file of this node"
-                        : "that token is not known here; this node serves clients without one");
+                        ? "the token is not in this node's tokens file"
+                        : "the token is not recognized; this node does not require one");
     }
 }

@@ -116,12 +116,12 @@ final class DamagedReplicas {
                             if (failure == null) {
                                 LOG.log(
                                         System.Logger.Level.WARNING,
-                                        "{0} was damaged on this node and is copied anew; node {1} has all of it",
+                                        "{0} was damaged on this node and will be copied again; node {1} has a complete replica",
                                         segment,
                                         Integer.toString(other));
                             } else {
                                 work.failed(
-                                        "it is damaged on this node, and stays until another node has read all of it: "
+                                        "the replica on this node is damaged, but is kept until another node has verified its own: "
                                                 + Refusals.of(failure).message());
                             }
                         });
@@ -137,6 +137,7 @@ final class DamagedReplicas {
                                         : CompletableFuture.failedStage(
                                                 new RefusedException(
                                                         Refusals.of(
-                                                                outcome, "it is proposed again"))));
+                                                                outcome,
+                                                                "the change will be proposed again"))));
     }
 }

@@ -99,7 +99,7 @@ final class Decommission {
         if (target.isEmpty()) {
             return CompletableFuture.failedStage(
                     new IllegalStateException(
-                            "no other node is live and takes segment %d of %s"
+                            "no other live node can take segment %d of %s"
                                     .formatted(segment.number(), topic.name())));
         }
         var replica = new Replica(target.get().id(), target.get().storeId());
@@ -124,7 +124,7 @@ final class Decommission {
                         outcome -> {
                             if (!outcome.isApplied()) {
                                 throw new IllegalStateException(
-                                        "%s is copied, but not agreed to be: %s"
+                                        "%s was copied, but the cluster has not recorded the new replica: %s"
                                                 .formatted(stored, outcome));
                             }
                         });

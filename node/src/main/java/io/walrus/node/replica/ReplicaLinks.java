@@ -111,7 +111,7 @@ final class ReplicaLinks {
     private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
         Optional<NodeMetadata> member = metadata.view().node(node);
         if (member.isEmpty()) {
-            return Future.failedFuture("it is not a member");
+            return Future.failedFuture("the node is not a member of the cluster");
         }
         return sender.send(member.get(), command).andThen(answer -> note(node, answer));
     }

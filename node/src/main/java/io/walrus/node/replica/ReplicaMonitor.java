@@ -100,7 +100,10 @@ public final class ReplicaMonitor {
                     && stalledNanos > LIVE_STALL_NANOS
                     && !known.replicas().containsAll(live)) {
                 Set<Integer> silent = open.getValue().silentFor(LIVE_STALL_NANOS);
-                giveUp(open.getKey(), silent, "nodes " + silent + " do not confirm its entries");
+                giveUp(
+                        open.getKey(),
+                        silent,
+                        "nodes " + silent + " are not confirming its entries");
             }
         }
         replication.retry();

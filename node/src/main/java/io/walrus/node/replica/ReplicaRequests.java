@@ -219,7 +219,7 @@ public final class ReplicaRequests {
     private Reply copying(StoredSegment held) {
         return new Reply.Err(
                 ErrorCode.NO_LEADER,
-                "node %d%s%s and has %d entries; ask again"
+                "node %d%s%s and has %d entries so far; try again"
                         .formatted(self.nodeId(), COPYING, held, copier.copied(held)));
     }
 
@@ -282,7 +282,7 @@ public final class ReplicaRequests {
                                                                                         ReplicaRequests
                                                                                                 ::describe)
                                                                                 .orElse(
-                                                                                        "unknown here")))));
+                                                                                        "unknown on this node")))));
     }
 
     private static String describe(SegmentMetadata known) {

@@ -265,7 +265,7 @@ public final class Replication implements Replicas {
             return CompletableFuture.failedStage(
                     new RefusedException(
                             ErrorCode.NO_LEADER,
-                            "node %d does not lead segment %d of %s yet, or no more; try again"
+                            "node %d is not currently the leader of segment %d of %s; try again"
                                     .formatted(self.nodeId(), segment, topic)));
         }
         return usesTerms()

@@ -181,7 +181,8 @@ final class SegmentCopier {
      */
     private CompletionStage<Void> clearDamaged(StoredSegment segment, long count, int from) {
         var damaged =
-                new RefusedException(ErrorCode.DAMAGED, "its copy of " + segment + " is damaged");
+                new RefusedException(
+                        ErrorCode.DAMAGED, "this node's copy of " + segment + " is damaged");
         if (links.known(segment).filter(known -> known.state() != SegmentState.OPEN).isEmpty()) {
             return CompletableFuture.failedStage(damaged);
         }

@@ -186,7 +186,7 @@ public final class RetentionMonitor {
             metadata.view().topic(topic.name()).ifPresent(this::tellMissed);
             LOG.log(
                     plan.freesFullDisk() ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
-                    "removed {0} segments of {1} with {2} entries, which begins at segment {3} now{4}",
+                    "removed {0} segments of {1} with {2} entries; the topic now begins at segment {3}{4}",
                     plan.segments(),
                     topic.name(),
                     plan.entries(),
@@ -209,7 +209,7 @@ public final class RetentionMonitor {
         if (missed > 0) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "cursor {0} of {1} stands at {2}, and {3} entries from there on were removed unread",
+                    "cursor {0} of {1} is at {2}, and retention removed {3} entries that it had not read",
                     cursor,
                     topic.name(),
                     place,
@@ -220,7 +220,7 @@ public final class RetentionMonitor {
     private static Void tell(TopicMetadata topic, String why) {
         LOG.log(
                 System.Logger.Level.WARNING,
-                "nothing is removed from {0} yet, it is tried again: {1}",
+                "could not remove old segments of {0} and will try again: {1}",
                 topic.name(),
                 why);
         return null;

@@ -153,7 +153,7 @@ final class GroupHandlers {
     private static Reply noGroup(GroupCommand command) {
         return new Reply.Err(
                 ErrorCode.NO_GROUP,
-                "topic %s has no group %s; create it with GROUPSET"
+                "topic %s has no group %s; create it with 'walrus group create' or GROUPSET"
                         .formatted(command.topic(), command.group()));
     }
 }

@@ -92,7 +92,9 @@ final class LongPolls {
                     .accept(
                             new Reply.Err(
                                     ErrorCode.BUSY,
-                                    POLLS_MAX + " requests wait on this node already"));
+                                    "this node has reached its limit of "
+                                            + POLLS_MAX
+                                            + " waiting requests; try again later"));
             return;
         }
         var poll = new LongPoll(topic.id(), wait, request, clockNanos.getAsLong());
@@ -207,7 +209,7 @@ final class LongPolls {
                             reply ->
                                     reply instanceof Reply.Ok
                                             ? unknown(
-                                                    "this node has not seen the topic's latest segment")
+                                                    "this node has not seen the topic's latest segment yet")
                                             : reply);
         }
         SegmentMetadata segment = known.get();
@@ -263,7 +265,7 @@ final class LongPolls {
 
     private static Reply unknown(String why) {
         return new Reply.Err(
-                ErrorCode.NO_LEADER, "it is not known whether there is a new entry: " + why);
+                ErrorCode.NO_LEADER, "cannot determine whether there is a new entry: " + why);
     }
 
     /** One WAIT. */

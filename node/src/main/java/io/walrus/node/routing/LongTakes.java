@@ -42,7 +42,9 @@ final class LongTakes {
                     .accept(
                             new Reply.Err(
                                     ErrorCode.BUSY,
-                                    WAITING_MAX + " workers wait on this node already"));
+                                    "this node has reached its limit of "
+                                            + WAITING_MAX
+                                            + " waiting workers; try again later"));
             return;
         }
         long deadline = clockNanos.getAsLong() + take.waitMillis() * 1_000_000L;

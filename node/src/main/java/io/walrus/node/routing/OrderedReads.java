@@ -91,8 +91,7 @@ final class OrderedReads {
                 err.code().mayHaveHappened()
                         ? new Reply.Err(
                                 ErrorCode.NO_LEADER,
-                                "a request in front of this one got no answer; nothing was taken"
-                                        + " for this one, try again")
+                                "an earlier request on this connection was not answered, so this one took no entries; try again")
                         : err;
         while (!asks.isEmpty()) {
             answerFirst(refusal);

@@ -165,7 +165,7 @@ final class ReadHandlers {
     private static Reply unsealed(Command.Find find) {
         return new Reply.Err(
                 ErrorCode.NO_LEADER,
-                "segment %d is not sealed yet; if it is open, send the append to it again, else ask later"
+                "segment %d is not sealed yet; if it is still open, resend the append to it, otherwise try again later"
                         .formatted(find.segment()));
     }
 

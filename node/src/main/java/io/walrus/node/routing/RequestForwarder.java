@@ -191,8 +191,10 @@ final class RequestForwarder {
                     new Reply.Err(
                             ErrorCode.NO_LEADER,
                             holders.isEmpty()
-                                    ? "the replicas of the segment agree on its count"
-                                    : "nodes " + holders + " can answer it"));
+                                    ? "the segment's replicas are still agreeing on its entry count; try again"
+                                    : "this request must be answered by one of the nodes "
+                                            + holders
+                                            + "; try again"));
             return;
         }
         peers.askBriefly(node.get(), request.toForward())
@@ -213,7 +215,7 @@ final class RequestForwarder {
     private static Reply noSegment(TopicMetadata topic, int number) {
         return new Reply.Err(
                 ErrorCode.NO_SEGMENT,
-                "topic %s has segments %d to %d, asked for %d"
+                "topic %s has only segments %d to %d, but segment %d was requested"
                         .formatted(
                                 topic.name(),
                                 topic.firstSegment().number(),
@@ -226,7 +228,9 @@ final class RequestForwarder {
         if (request.isForwarded() || node.isEmpty()) {
             refuseOrWait(
                     request,
-                    new Reply.Err(ErrorCode.NO_LEADER, "node " + nodeId + " can answer it"));
+                    new Reply.Err(
+                            ErrorCode.NO_LEADER,
+                            "this request must be answered by node " + nodeId + "; try again"));
             return;
         }
         peers.ask(node.get(), request.toForward()).onSuccess(reply -> relay(request, reply));

@@ -294,6 +294,6 @@ final class RequestHandlers {
                 .accept(
                         new Reply.Err(
                                 ErrorCode.UNSUPPORTED,
-                                "this server does not serve " + command.verb()));
+                                "this server does not support " + command.verb()));
     }
 }

@@ -56,7 +56,8 @@ final class RetentionHandlers {
                             answer.accept(
                                     outcome.isApplied()
                                             ? Reply.ok()
-                                            : Refusals.of(outcome, "the same again is safe"));
+                                            : Refusals.of(
+                                                    outcome, "it is safe to repeat the request"));
                         });
     }
 

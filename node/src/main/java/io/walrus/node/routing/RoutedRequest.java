@@ -103,7 +103,8 @@ record RoutedRequest(
                                 reply instanceof Reply.Err err && err.code().mayRetry()
                                         ? new Reply.Err(
                                                 ErrorCode.UNKNOWN,
-                                                "an earlier try may have done it; " + err.message())
+                                                "an earlier attempt may have succeeded; "
+                                                        + err.message())
                                         : reply));
     }
 

@@ -21,7 +21,7 @@ public record RoutingOptions(
     public RoutingOptions {
         if (rpcTimeoutMillis < 1 || leaseSyncMillis < 1) {
             throw new IllegalArgumentException(
-                    "expected time-outs of at least 1 ms, got "
+                    "expected RPC and lease sync timeouts of at least 1 ms, got "
                             + rpcTimeoutMillis
                             + " and "
                             + leaseSyncMillis);
@@ -31,7 +31,7 @@ public record RoutingOptions(
         }
         if (monitorMillis < 10) {
             throw new IllegalArgumentException(
-                    "expected the monitor to look every 10 ms at most, got " + monitorMillis);
+                    "expected a monitor interval of at least 10 ms, got " + monitorMillis);
         }
     }
 }

@@ -126,7 +126,7 @@ final class TakeLine {
             whenLate =
                     new Reply.Err(
                             ErrorCode.NO_LEADER,
-                            "the group's coordinator does not answer; try again");
+                            "the group's coordinator is not responding; try again");
         }
     }
 }

@@ -90,9 +90,7 @@ final class TopicChanges {
             answer.accept(
                     new Reply.Err(
                             ErrorCode.AT_LIMIT,
-                            ("the cluster has %d topics, and this node creates none beyond %d;"
-                                            + " delete some, or start it with a higher"
-                                            + " --topics-max")
+                            ("the cluster has %d topics and this node's limit is %d; delete some topics, or restart the node with a higher --topics-max")
                                     .formatted(count, topicsMax)));
             return;
         }
@@ -109,7 +107,7 @@ final class TopicChanges {
         if (leader.isEmpty()) {
             return CompletableFuture.completedStage(
                     new Outcome.Refused(
-                            RefusalCode.NO_LEADER, "a node that takes new topics", "none"));
+                            RefusalCode.NO_LEADER, "a node that accepts new topics", "none"));
         }
         ClusterMetadata view = metadata.view();
         Placement placement =
@@ -144,7 +142,9 @@ final class TopicChanges {
     private Reply registered(String topic, Outcome outcome) {
         return outcome.isApplied() || isKnown(topic)
                 ? Reply.ok()
-                : Refusals.of(outcome, "the topic may exist, REGISTER again is safe");
+                : Refusals.of(
+                        outcome,
+                        "the topic may have been created, and it is safe to repeat the request");
     }
 
     /** Deletes this topic, and not a later one of the same name. */
@@ -156,7 +156,8 @@ final class TopicChanges {
     private Reply deleted(TopicMetadata topic, Outcome outcome) {
         return outcome.isApplied() || !StoredTopic.of(topic).isIn(metadata.view())
                 ? Reply.ok()
-                : Refusals.of(outcome, "the topic may be deleted, look with STATE");
+                : Refusals.of(
+                        outcome, "the topic may have been deleted; check with 'walrus topic list'");
     }
 
     /** Sets the read rule of the shared cursor; takes effect when its owner sees the change. */
@@ -169,7 +170,9 @@ final class TopicChanges {
                                 answer.accept(
                                         outcome.isApplied()
                                                 ? Reply.ok()
-                                                : Refusals.of(outcome, "READS again is safe")));
+                                                : Refusals.of(
+                                                        outcome,
+                                                        "it is safe to repeat the request")));
     }
 
     /** Sets how many replicas the topic's segments are to have. */
@@ -192,7 +195,8 @@ final class TopicChanges {
                                         .await(this::areAllReplicated, ROLLOVER_MILLIS_MAX)
                                         .thenRun(() -> answer.accept(Reply.ok()));
                             } else {
-                                answer.accept(Refusals.of(outcome, "the same again is safe"));
+                                answer.accept(
+                                        Refusals.of(outcome, "it is safe to repeat the request"));
                             }
                         });
     }

@@ -98,6 +98,6 @@ final class TopicLookup {
                         ErrorCode.NO_LEADER,
                         "this node does not know topic "
                                 + topic
-                                + " and cannot ask the cluster at the moment; try again");
+                                + " and cannot reach the cluster to look it up; try again");
     }
 }

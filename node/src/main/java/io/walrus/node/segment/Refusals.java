@@ -47,20 +47,21 @@ public final class Refusals {
                     refused.code().retryable() ? ErrorCode.NO_LEADER : ErrorCode.BAD_REQUEST;
             return new Reply.Err(code, refused.message());
         }
-        return new Reply.Err(ErrorCode.UNKNOWN, "the cluster did not answer in time; " + ifUnknown);
+        return new Reply.Err(
+                ErrorCode.UNKNOWN, "the cluster did not respond in time; " + ifUnknown);
     }
 
     /**
      * Why background work that ends in a proposal has to be repeated: its failure, if it has one.
      */
     public static Reply.Err ofProposal(Outcome outcome, @Nullable Throwable failure) {
-        return failure == null ? of(outcome, "it is proposed again") : of(failure);
+        return failure == null ? of(outcome, "the change will be proposed again") : of(failure);
     }
 
     /** This node has no connection to a majority of the metadata. */
     public static Reply.Err unreachable() {
         return new Reply.Err(
-                ErrorCode.NO_LEADER, "this node cannot ask the cluster at the moment; try again");
+                ErrorCode.NO_LEADER, "this node cannot reach the cluster at the moment; try again");
     }
 
     private static ErrorCode codeOf(WalException refused) {

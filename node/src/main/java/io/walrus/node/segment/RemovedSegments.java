@@ -88,7 +88,7 @@ public final class RemovedSegments {
     private static void tell(StoredSegment segment, Throwable failure) {
         LOG.log(
                 System.Logger.Level.WARNING,
-                "{0} was removed from its topic and is not deleted here yet, it is tried again: {1}",
+                "{0} was removed from its topic, but deleting it on this node failed and will be retried: {1}",
                 segment,
                 Refusals.of(failure).message());
     }

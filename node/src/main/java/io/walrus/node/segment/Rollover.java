@@ -328,9 +328,7 @@ public final class Rollover {
     private static RefusedException unsealed(SegmentId segment, Outcome outcome) {
         return new RefusedException(
                 ErrorCode.UNKNOWN,
-                ("segment %d of %s takes nothing more, and the cluster has not opened the next one"
-                                + " yet (%s); this node goes on asking for it, STATE shows when it"
-                                + " is there")
+                ("segment %d of %s no longer accepts entries, and the cluster has not opened the next one yet (%s); this node keeps retrying, so check later with 'walrus state' or STATE")
                         .formatted(segment.number(), segment.topic(), why(outcome)));
     }
 
@@ -340,6 +338,6 @@ public final class Rollover {
         }
         return outcome instanceof Outcome.Unknown unknown
                 ? unknown.detail()
-                : "it was agreed to, and this node does not see it yet";
+                : "the change was committed, but this node has not seen it yet";
     }
 }

@@ -146,7 +146,7 @@ public final class SegmentReconciler {
         if (failure != null) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "cannot drop the deleted topic {0} yet: {1}",
+                    "could not remove the data of the deleted topic {0} yet: {1}",
                     topic,
                     Refusals.of(failure).message());
             last.set(null);
@@ -192,7 +192,7 @@ public final class SegmentReconciler {
         opened.remove(segment);
         failed.add(segment.topic().name());
         segment.track(stalls, Stalls.Kind.ROLLOVER, () -> isUnopened(segment))
-                .failed("this node cannot open it: " + Refusals.of(failure).message());
+                .failed("this node cannot open the segment: " + Refusals.of(failure).message());
     }
 
     private boolean isUnopened(StoredSegment segment) {

@@ -154,10 +154,11 @@ final class CursorLog {
         if (mark.isBefore(written)) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException(
-                            "a cursor never goes back: it is at "
+                            "a cursor cannot move backwards: it is at "
                                     + written.place()
-                                    + ", asked for "
-                                    + next));
+                                    + ", but "
+                                    + next
+                                    + " was requested"));
         }
         if (mark.equals(written)) {
             return lastWrite;
@@ -178,7 +179,7 @@ final class CursorLog {
         if (term < written.term()) {
             return CompletableFuture.failedStage(
                     new SegmentStateException(
-                            "the leader of segment %d has moved the cursor since"
+                            "the leader of segment %d has already moved the cursor"
                                     .formatted(written.term())));
         }
         boolean isPassed = written.term() == term && next.compareTo(written.place()) <= 0;
@@ -219,7 +220,7 @@ final class CursorLog {
         } catch (WalException refused) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "older places in {0} are kept for now: {1}",
+                    "could not remove old cursor positions from {0} and will try again later: {1}",
                     stream,
                     refused.getMessage());
         }

@@ -43,15 +43,14 @@ public final class DurableQuorum {
         nodes.forEach(node -> positions.put(node, 0L));
         if (!positions.containsKey(own) || needed < 1 || needed > positions.size()) {
             throw new IllegalArgumentException(
-                    "expected a copy on node "
+                    "expected a replica on node "
                             + own
-                            + " and 1 to "
+                            + " and an ack quorum of 1 to "
                             + positions.size()
-                            + " copies for an ack, found copies on "
+                            + ", found replicas on nodes "
                             + positions.keySet()
-                            + " and "
-                            + needed
-                            + " for an ack");
+                            + " and an ack quorum of "
+                            + needed);
         }
     }
 
@@ -75,7 +74,7 @@ public final class DurableQuorum {
         synchronized (this) {
             if (!positions.containsKey(node)) {
                 throw new IllegalArgumentException(
-                        "node %d holds no copy; those that do: %s"
+                        "node %d is not a replica; the replicas are %s"
                                 .formatted(node, positions.keySet()));
             }
             positions.merge(node, position, Math::max);
@@ -127,7 +126,8 @@ public final class DurableQuorum {
     }
 
     private static IllegalStateException abandoned() {
-        return new IllegalStateException("it was stored here, and other replicas had not answered");
+        return new IllegalStateException(
+                "the entries were stored on this node, but other replicas did not confirm them");
     }
 
     /** Whether others have sealed the segment, with the entries up to that position. */
@@ -144,7 +144,7 @@ public final class DurableQuorum {
         private static final long serialVersionUID = 1L;
 
         CutException() {
-            super("the segment was sealed before these entries", null, false, false);
+            super("the segment was sealed without these entries", null, false, false);
         }
     }
 

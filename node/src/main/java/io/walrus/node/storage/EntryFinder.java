@@ -92,7 +92,8 @@ final class EntryFinder {
 
     private OptionalLong findNow(String stream, ProducerSequence mark) {
         if (!wal.isSealed(stream)) {
-            throw new SegmentStateException("expected a sealed segment, " + stream + " is open");
+            throw new SegmentStateException(
+                    "expected a sealed segment, but " + stream + " is open");
         }
         Map.Entry<Long, Row> row =
                 kept.computeIfAbsent(new Key(stream, mark.producer()), this::rowsOf)

@@ -76,7 +76,7 @@ final class EntryHeader {
             return kindIn(bytes);
         }
         throw new IllegalStateException(
-                "expected an entry of kind 0 or 1 at offset %d, found kind %d in %d bytes; a newer version wrote it"
+                "expected an entry of kind 0 or 1 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
                         .formatted(offset, kindIn(bytes), bytes.remaining()));
     }
 

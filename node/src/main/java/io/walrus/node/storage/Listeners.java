@@ -37,7 +37,7 @@ final class Listeners {
         try {
             LOG.log(
                     System.Logger.Level.ERROR,
-                    "somebody who hears of " + segment + " has thrown; the segment goes on",
+                    "a listener on " + segment + " threw an exception; the segment is not affected",
                     thrown);
         } catch (OutOfMemoryError notEvenForThis) {
             // The memory is needed elsewhere.

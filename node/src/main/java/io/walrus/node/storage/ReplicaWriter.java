@@ -135,7 +135,7 @@ final class ReplicaWriter {
 
     private void requireNotFenced() {
         if (isFenced) {
-            throw new SegmentStateException(stream + " takes nothing more from its leader");
+            throw new SegmentStateException(stream + " no longer accepts writes from its leader");
         }
     }
 

@@ -309,12 +309,14 @@ final class SegmentWriter {
                     case FORGOTTEN ->
                             () ->
                                     new Unknown(
-                                            "%s has later entries of that producer and knows the"
-                                                            .formatted(segment)
-                                                    + " last %d only; ask again when it is sealed"
-                                                            .formatted(
-                                                                    ProducerTable.SEQUENCES_MAX));
-                    default -> () -> new NotHere(segment.id(), "it is not the producer's next");
+                                            "%s has later entries from this producer and remembers only the last %d; try again when it is sealed"
+                                                    .formatted(
+                                                            segment, ProducerTable.SEQUENCES_MAX));
+                    default ->
+                            () ->
+                                    new NotHere(
+                                            segment.id(),
+                                            "the sequence number is not the next one for this producer");
                 });
     }
 
@@ -325,12 +327,12 @@ final class SegmentWriter {
     private AppendOutcome known(QueuedAppend append) {
         long offset = producers.offsetOf(append.request.first());
         if (offset < 0 || !mayWrite()) {
-            return new Unknown("the outcome of its first try is unknown");
+            return new Unknown("the outcome of the first attempt is unknown");
         }
         int count = producers.inARow(append.request.first(), append.request.count());
         if (append.request.isAtomic() && count < append.request.count()) {
             return new Unknown(
-                    "%s has the first %d of these %d entries already; send the others by themselves"
+                    "%s already has the first %d of these %d entries; send the remaining ones separately"
                             .formatted(segment, count, append.request.count()));
         }
         return Appended.again(segment.id(), offset, count);
@@ -436,7 +438,9 @@ final class SegmentWriter {
     private Void failUnexpectedly(WriteBatch write, Throwable unexpected) {
         if (DurableQuorum.isCut(unexpected)) {
             write.turnBack();
-            write.fail(new NotHere(segment.id(), "it was sealed before these entries"), listeners);
+            write.fail(
+                    new NotHere(segment.id(), "the segment was sealed without these entries"),
+                    listeners);
         } else {
             write.fail(StorageFailures.outcomeOf(unexpected), listeners);
         }
@@ -480,7 +484,9 @@ final class SegmentWriter {
     private void acknowledge(WriteBatch write, long firstOffset) {
         write.stored(firstOffset);
         if (!quorum.isSealedBehind(firstOffset + write.size()) && !mayWrite()) {
-            write.fail(new Unknown("the lease ran out between the write and its ack"), listeners);
+            write.fail(
+                    new Unknown("the lease ran out before the write could be acknowledged"),
+                    listeners);
             return;
         }
         warmTail.written(firstOffset, scheduler.nanoTime());

@@ -110,9 +110,9 @@ class AppendQueueTest {
     void refusedAppendIsToldTheStateOfItsSegment() {
         AppendRequest second = forwarded("a", 2);
         assertThat(NoLeaderFailure.of(second, new Route.Local(FIRST, 1)).message())
-                .contains("segment 2 is not open yet", "last one is 1", "nothing was stored");
+                .contains("segment 2 is not open yet", "latest segment is 1", "nothing was stored");
         assertThat(NoLeaderFailure.of(forwarded("a", 1), new Route.Local(SECOND, 2)).message())
-                .contains("segment 1 is closed", "last one is 2");
+                .contains("segment 1 is closed", "latest segment is 2");
         assertThat(NoLeaderFailure.of(second, new Route.Opening(SECOND)).message())
                 .contains("segment 2 is being opened");
         assertThat(NoLeaderFailure.of(second, new Route.Remote(SECOND, 3)).message())

@@ -208,7 +208,7 @@ class SharedCursorTest {
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
                 .withCauseInstanceOf(RefusedException.class)
-                .withMessageContaining("stands still");
+                .withMessageContaining("cannot move until");
         assertThat(begun).isEmpty();
         cursor.thaw(1);
         get();

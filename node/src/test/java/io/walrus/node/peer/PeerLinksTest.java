@@ -250,7 +250,7 @@ class PeerLinksTest {
     }
 
     private static Reply silent() {
-        return new Reply.Err(ErrorCode.NO_LEADER, "node 2 does not answer at the moment");
+        return new Reply.Err(ErrorCode.NO_LEADER, "node 2 is not responding");
     }
 
     private NodeMetadata peer() throws Exception {

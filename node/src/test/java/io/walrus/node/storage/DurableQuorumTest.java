@@ -97,12 +97,12 @@ class DurableQuorumTest {
     @Test
     void aQuorumThatCannotBeReachedAndAStrangersPositionAreRefused() {
         assertThatThrownBy(() -> DurableQuorum.of(1, List.of(1), 2))
-                .hasMessageContaining("found copies on [1] and 2 for an ack");
+                .hasMessageContaining("found replicas on nodes [1] and an ack quorum of 2");
         assertThatThrownBy(() -> DurableQuorum.of(1, List.of(2, 3), 1))
-                .hasMessageContaining("a copy on node 1");
+                .hasMessageContaining("a replica on node 1");
         assertThatThrownBy(() -> DurableQuorum.of(1, List.of(1), 0))
-                .hasMessageContaining("1 to 1 copies");
+                .hasMessageContaining("ack quorum of 1 to 1");
         assertThatThrownBy(() -> DurableQuorum.of(1, List.of(1, 2), 1).durable(4, 1))
-                .hasMessageContaining("node 4 holds no copy");
+                .hasMessageContaining("node 4 is not a replica");
     }
 }

@@ -61,7 +61,8 @@ final class ReplicaWriterTest {
 
         assertThatThrownBy(() -> get(store(1, "x", "y")))
                 .hasMessageContaining("a different entry at offset 1");
-        assertThatThrownBy(() -> get(store(2, "y"))).hasMessageContaining("nothing more");
+        assertThatThrownBy(() -> get(store(2, "y")))
+                .hasMessageContaining("no longer accepts writes");
         assertThat(stored()).containsExactly("a", "b");
     }
 
@@ -88,9 +89,10 @@ final class ReplicaWriterTest {
     void fencedReplicaTakesNeitherEntriesNorCursors() {
         get(store(0, "a"));
         assertThat(get(replicas.fence(SEGMENT))).isEqualTo(1);
-        assertThatThrownBy(() -> get(store(1, "b"))).hasMessageContaining("nothing more");
+        assertThatThrownBy(() -> get(store(1, "b")))
+                .hasMessageContaining("no longer accepts writes");
         assertThatThrownBy(() -> get(replicas.moveCursor(SEGMENT, new CursorPosition(4, 1))))
-                .hasMessageContaining("nothing more");
+                .hasMessageContaining("no longer accepts writes");
         assertThat(get(replicas.copy(SEGMENT, 1, bytes("b"), Instant.EPOCH))).isEqualTo(2);
     }
 
@@ -145,7 +147,7 @@ final class ReplicaWriterTest {
         assertThat(CursorLog.open(wal, Runnable::run, TOPIC).place(5))
                 .isEqualTo(new CursorPosition(4, 92));
         assertThatThrownBy(() -> get(cursor.move(4, new CursorPosition(4, 101))))
-                .hasMessageContaining("never goes back");
+                .hasMessageContaining("cannot move backwards");
     }
 
     private CompletionStage<Long> store(long offset, String... entries) {

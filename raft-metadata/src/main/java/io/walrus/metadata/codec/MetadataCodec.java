@@ -118,7 +118,7 @@ public final class MetadataCodec {
                                 + name
                                 + ", found "
                                 + (version.isMissingNode() ? "none" : version)
-                                + "; a newer release wrote it, or it is damaged");
+                                + "; it is damaged or was written by a newer release");
             }
             if (document.size() != 2 || !document.hasNonNull(name)) {
                 throw new MetadataFormatException("expected a " + name + ", found other fields");
@@ -148,7 +148,7 @@ public final class MetadataCodec {
             throw new MetadataFormatException(
                     "the cluster uses feature level "
                             + level
-                            + ", this release understands "
+                            + ", but this release supports only up to "
                             + FeatureLevel.NEWEST
                             + "; start a newer release");
         }
