@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Nodes in one process, with a port and a directory for each: a cluster to try things out on, and
- * for tests.
+ * A cluster whose nodes all run in this process, for development and tests. Each node has its own
+ * ports and directory.
  *
- * <p>Any thread may call; only {@link #create} blocks. The nodes stop at the same time, without a
- * hand-over, because none is left to take over.
+ * <p>All methods may be called from any thread, and only {@link #create} blocks. The nodes stop
+ * together and do not hand over their topics, because no node remains to take them.
  */
 public final class LocalCluster {
 
-    /** The most nodes that make sense in one process. */
+    /** The maximum number of nodes in a local cluster. */
     public static final int NODES_MAX = 9;
 
     private final List<WalrusNode> nodes = new ArrayList<>();
@@ -25,14 +25,18 @@ public final class LocalCluster {
     private LocalCluster() {}
 
     /**
-     * A cluster that has not started. It continues with the data of an earlier one in the
-     * directory.
+     * Creates a cluster without starting it. If the directory contains the data of an earlier local
+     * cluster, the new cluster reuses it.
      *
-     * @param dir one folder for each node goes there; empty, or one of such a cluster
-     * @param size how many nodes, from 1
-     * @param firstClientPort for node 1, the others follow; 0 for free ones
-     * @param change what all nodes are told besides
-     * @throws IOException if the directory holds something else, or cannot be written
+     * @param vertx the Vert.x instance that the nodes run on
+     * @param dir the directory in which each node gets a subdirectory; it must be empty or belong
+     *     to an earlier local cluster
+     * @param size the number of nodes, from 1 to {@link #NODES_MAX}
+     * @param firstClientPort the client port of node 1, with the other nodes on the following
+     *     ports, or 0 to pick free ports
+     * @param change sets further options on every node; the cluster overrides the node id, the data
+     *     directory, the client and Raft ports and {@code join}
+     * @throws IOException if the directory contains other files or cannot be written
      */
     public static LocalCluster create(
             Vertx vertx,
@@ -43,7 +47,7 @@ public final class LocalCluster {
             throws IOException {
         if (size < 1 || size > NODES_MAX) {
             throw new IllegalArgumentException(
-                    "expected 1 to " + NODES_MAX + " nodes, got " + size);
+                    "a local cluster must have 1 to " + NODES_MAX + " nodes, got " + size);
         }
         LocalPorts ports = LocalPorts.of(dir, size, firstClientPort);
         var cluster = new LocalCluster();
@@ -69,8 +73,8 @@ public final class LocalCluster {
     }
 
     /**
-     * Starts all of them at once, since a restarted cluster needs most of its nodes to serve;
-     * completes when all do.
+     * Starts all nodes concurrently, because a restarted cluster needs a majority of its nodes
+     * before it can serve requests. The future completes when every node is ready.
      */
     public Future<LocalCluster> start() {
         return Future.join(nodes.stream().map(LocalCluster::start).toList()).map(this);
@@ -90,18 +94,21 @@ public final class LocalCluster {
                                                 failure)));
     }
 
-    /** The nodes, in the order of their ids. */
+    /** Returns the nodes, ordered by id. */
     public List<WalrusNode> nodes() {
         return List.copyOf(nodes);
     }
 
-    /** The client addresses of the nodes, in the form of {@code --addr}. */
+    /** Returns the nodes' client addresses, separated by commas as for {@code --addr}. */
     public String addresses() {
         return String.join(
                 ",", nodes.stream().map(node -> "127.0.0.1:" + node.clientPort()).toList());
     }
 
-    /** Stops all of them at once; completes when nothing of them is left but the files. */
+    /**
+     * Stops all nodes concurrently. The future completes when they have released their resources.
+     * Their files are kept.
+     */
     public Future<Void> stop() {
         return Future.join(nodes.stream().map(WalrusNode::stopAtOnce).toList()).mapEmpty();
     }

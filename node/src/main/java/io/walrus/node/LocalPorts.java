@@ -64,7 +64,7 @@ record LocalPorts(List<Integer> clients, List<Integer> rafts, boolean isNew) {
 
     private static void requireEmpty(Path dir) throws IOException {
         if (Files.exists(dir) && !Files.isDirectory(dir)) {
-            throw new IOException("--data-dir: expected a directory, " + dir + " is a file");
+            throw new IOException("--data-dir: expected a directory, but " + dir + " is a file");
         }
         if (!Files.exists(dir)) {
             return;
@@ -72,9 +72,10 @@ record LocalPorts(List<Integer> clients, List<Integer> rafts, boolean isNew) {
         try (Stream<Path> files = Files.list(dir)) {
             if (files.findAny().isPresent()) {
                 throw new IOException(
-                        "--data-dir: expected an empty directory or one of 'walrus dev', "
+                        "--data-dir: expected an empty directory or one created by 'walrus dev',"
+                                + " but "
                                 + dir
-                                + " holds something else; name another one");
+                                + " contains other files; choose another directory");
             }
         }
     }
@@ -93,7 +94,7 @@ record LocalPorts(List<Integer> clients, List<Integer> rafts, boolean isNew) {
             // told below
         }
         throw new IOException(
-                "%s: expected %d ports, one a line, found '%s'; empty the directory to start anew"
+                "%s: expected %d ports, one per line, found '%s'; empty the directory to start over"
                         .formatted(file, nodes, Files.readString(file).strip()));
     }
 

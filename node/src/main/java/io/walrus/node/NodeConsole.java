@@ -126,9 +126,10 @@ final class NodeConsole {
             return new NodeMetrics(status, events);
         } catch (LinkageError cause) {
             throw new IllegalStateException(
-                    "The metrics of a Walrus node require io.micrometer:micrometer-registry-prometheus"
-                            + " 1.13 or later, with the io.prometheus libraries in the version that"
-                            + " it depends on. Upgrade it, or set httpPort to -1 to run without the HTTP port.",
+                    "The metrics of a Walrus node require"
+                            + " io.micrometer:micrometer-registry-prometheus 1.13 or later, with the"
+                            + " io.prometheus libraries in the version that it depends on. Upgrade it,"
+                            + " or set httpPort to -1 to run without the HTTP port.",
                     cause);
         }
     }
@@ -175,7 +176,8 @@ final class NodeConsole {
                                 answer.accept(
                                         new Reply.Err(
                                                 ErrorCode.NO_LEADER,
-                                                "the node does not serve yet, or no more")));
+                                                "the node is starting or stopping and is not"
+                                                        + " serving requests")));
     }
 
     /** The port that is listened on; -1 if none. */

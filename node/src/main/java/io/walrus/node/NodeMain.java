@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * The main of the runnable jar: the client's command line, with the commands that start a node. The
- * only place that reads the environment.
+ * The main class of the runnable jar. It combines the client commands with the commands that run a
+ * node, and is the only class that reads environment variables.
  */
 public final class NodeMain {
 
     private NodeMain() {}
 
-    /** Runs the command that the arguments name, and ends the process with its exit code. */
+    /** Runs the command given by the arguments, and exits the process with its exit code. */
     public static void main(String[] args) {
         Map<String, String> environment = System.getenv();
         CliStreams streams = CliStreams.ofProcess(environment);

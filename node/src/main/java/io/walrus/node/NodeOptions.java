@@ -36,60 +36,72 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The options of a node, with their defaults; reads and writes JSON. {@link
- * io.walrus.node.options.NodeOption} describes each one, and says how to add another.
+ * The immutable options of a node. Start from {@link #DEFAULTS} and change them using {@link
+ * #with}, or read them from JSON using {@link #fromJson}. The constructor throws an {@link
+ * IllegalArgumentException} if an option is invalid.
  *
- * @param nodeId this node's id in the cluster, from 1; a data directory belongs to one id for ever
- * @param dataDir where all of the node's files are
- * @param instanceKey keeps the log of several nodes apart in one data directory; empty: none
- * @param clientHost address that clients connect to
- * @param clientPort port that clients connect to; 0 picks a free one at every start; -1 is none,
- *     for a cluster of one that is used through {@link WalrusNode#client} alone
- * @param raftHost address of the metadata port
- * @param raftPort metadata port; 0 picks a free one at the first start
- * @param raftAdvertiseHost host under which other nodes reach the metadata port, or {@code
- *     host:port}; empty: the raft host
- * @param clientAdvertise {@code host:port} under which other nodes reach the client port; empty: as
- *     it listens
- * @param join metadata addresses of members to join; empty: an empty directory founds a cluster
- * @param clusterSecret what all nodes of a cluster know; needed to listen beyond the loopback
- *     address
- * @param allowInsecure lets the metadata port listen beyond the loopback address without a secret
- * @param fsync what an ack promises: {@code each}, {@code none}, {@code window:<ms>} or {@code
- *     <ms>}
- * @param reads what shared cursors promise whose topic does not say: {@code at-most-once} or {@code
- *     at-least-once}; the first is kept and printed as {@code strictly-at-once}, its released name,
- *     which nodes of that release take too
- * @param segmentEntriesMax a segment is rolled over at this many entries
- * @param segmentBytesMax a segment is rolled over at this many bytes of payload
- * @param monitorMillis how often the monitor looks for segments to roll over
- * @param rpcTimeoutMillis how long a request waits for a leader, and a proposal for an answer
- * @param frameBytesMax longest body of a frame
- * @param connectionsMax open client connections
- * @param topicsMax topics of the cluster beyond which this node creates no further one
- * @param inFlightRequestsMax unanswered requests of a connection
- * @param inFlightBytesMax unanswered bytes of a connection
- * @param idleMillis time without a request after which a connection is closed; 0: never
- * @param frameMillis time for a frame to become whole
- * @param slowReaderMillis time for a peer to take replies
- * @param storageWorkers threads of the storage pool
- * @param httpHost address of the HTTP port
- * @param httpPort port for metrics, health, the API and the console; 0 picks a free one; -1 is none
- * @param httpConnectionsMax open connections of the HTTP port
- * @param httpRequestMillis time without a whole request, or without anything of an answer taken,
- *     after which an HTTP connection is closed
- * @param httpTls whether the HTTP port speaks TLS with the client port's certificate, and asks
- *     browsers and programs for one of theirs if the client port does
- * @param tlsCert PEM file with the certificate of the client port and its chain; empty: plain TCP
- * @param tlsKey PEM file with its key, not encrypted
- * @param tlsCa PEM file with the authority whose certificates clients and other nodes must show;
- *     empty: clients show none, and the nodes share one certificate
- * @param tokensFile file with the tokens of clients and their rights; empty: nobody needs one
- * @param replicas how many nodes have each segment, in a cluster that this node founds
- * @param storage how the log reads and writes its files: {@code mapped}, {@code channel}, {@code
- *     io-uring} or {@code auto}
- * @param memoryBytesMax memory for the requests, replies and read-ahead of all connections
- *     together; 0: a third of the heap, but no more than half of the direct memory
+ * @param nodeId the unique id of this node in the cluster, 1 or higher; a data directory is
+ *     permanently tied to one id
+ * @param dataDir the directory in which the node stores all of its files
+ * @param instanceKey the subdirectory to use when several nodes share one data directory, or empty
+ *     for none
+ * @param clientHost the address to listen on for clients
+ * @param clientPort the port to listen on for clients; 0 picks a free port at every start, and -1
+ *     disables the port, for a single-node cluster that is used only through {@link
+ *     WalrusNode#client}
+ * @param raftHost the address to listen on for Raft traffic
+ * @param raftPort the port to listen on for Raft traffic; 0 picks a free port at the first start
+ * @param raftAdvertiseHost the host or {@code host:port} that other nodes use to reach the Raft
+ *     port, or empty to use the Raft host
+ * @param clientAdvertise the {@code host:port} that other nodes use to reach the client port, or
+ *     empty to use the client host and port
+ * @param join the Raft addresses of members of the cluster to join; if the list is empty, a node
+ *     with an empty data directory creates a new cluster
+ * @param clusterSecret the secret shared by all nodes of the cluster; required if tokens are used
+ *     or the Raft host is not a loopback address
+ * @param allowInsecure whether the Raft port may listen on a non-loopback address without a cluster
+ *     secret
+ * @param fsync when entries are synced to disk: {@code each}, {@code none}, {@code window:<ms>} or
+ *     {@code <ms>}
+ * @param reads how GET behaves when a node dies, for topics that have no rule of their own: {@code
+ *     at-most-once} or {@code at-least-once}. Both can skip an entry whose reply is lost. The
+ *     former is stored and printed as {@code strictly-at-once}, so that earlier releases can read
+ *     it
+ * @param segmentEntriesMax the number of entries at which a segment is rolled over
+ * @param segmentBytesMax the total payload size, in bytes, at which a segment is rolled over
+ * @param monitorMillis the interval between checks for segments to roll over or remove
+ * @param rpcTimeoutMillis the maximum time that a request waits for a leader or for a metadata
+ *     change to commit
+ * @param frameBytesMax the maximum size of a frame's body
+ * @param connectionsMax the maximum number of open client connections
+ * @param topicsMax the number of topics in the cluster at which this node refuses to create more
+ * @param inFlightRequestsMax the maximum number of unanswered requests per connection
+ * @param inFlightBytesMax the maximum total size of unanswered requests per connection
+ * @param idleMillis the time after which an idle connection is closed; 0 disables the timeout
+ * @param frameMillis the maximum time to receive a complete frame
+ * @param slowReaderMillis the time after which a connection is closed if its client does not read
+ *     replies
+ * @param storageWorkers the number of threads in the storage pool
+ * @param httpHost the address to listen on for HTTP
+ * @param httpPort the port for metrics, health checks, the JSON API and the console; 0 picks a free
+ *     port, and -1 disables the port
+ * @param httpConnectionsMax the maximum number of open HTTP connections
+ * @param httpRequestMillis the maximum time to receive an HTTP request, or for a response to make
+ *     no progress, before the connection is closed
+ * @param httpTls whether the HTTP port serves HTTPS with the client port's certificate; if the
+ *     client port requires client certificates, so does the HTTP port
+ * @param tlsCert the PEM file with the client port's certificate chain, or empty for plain TCP
+ * @param tlsKey the PEM file with the certificate's unencrypted private key
+ * @param tlsCa the PEM file with the certificate authority that must have issued the certificates
+ *     of clients and other nodes; if empty, clients present no certificate and all nodes share one
+ * @param tokensFile the file that lists the client tokens and their rights, or empty to disable
+ *     authentication
+ * @param replicas the number of nodes that store each segment; applies only when this node creates
+ *     a new cluster
+ * @param storage the I/O backend of the log: {@code mapped}, {@code channel}, {@code io-uring} or
+ *     {@code auto}
+ * @param memoryBytesMax the total memory budget for the requests, replies and read-ahead of all
+ *     connections; 0 means a third of the heap, but at most half of the direct memory
  */
 public record NodeOptions(
         int nodeId,
@@ -137,12 +149,16 @@ public record NodeOptions(
 
     private static final long MEMORY_BYTES_MIN = 4 << 20;
 
-    /** As a port: nobody connects; this process uses {@link WalrusNode#client}. */
+    /**
+     * The port number that disables the client port or the HTTP port. A node without a client port
+     * is accessible only through {@link WalrusNode#client}.
+     */
     public static final int NO_PORT = -1;
 
-    /** The default of each option. */
+    /** The default options. */
     public static final NodeOptions DEFAULTS = defaults();
 
+    /** Validates the options and normalizes their spelling. */
     public NodeOptions {
         join =
                 join.stream()
@@ -155,8 +171,8 @@ public record NodeOptions(
         CLIENT_PORT.check(clientPort);
         if (clientPort == NO_PORT && !join.isEmpty()) {
             throw new IllegalArgumentException(
-                    "client port: expected one, since the other nodes of a cluster send requests on"
-                            + " there, got none");
+                    "a node that joins a cluster must have a client port, because other nodes"
+                            + " forward requests to it; got -1 (no port)");
         }
         HTTP_PORT.check(httpPort);
         RAFT_PORT.check(raftPort);
@@ -181,23 +197,21 @@ public record NodeOptions(
         reads = readRule(reads.strip().toLowerCase(Locale.ROOT)).word();
         if (tlsCert.isEmpty() != tlsKey.isEmpty() || tlsCert.isEmpty() && !tlsCa.isEmpty()) {
             throw new IllegalArgumentException(
-                    "TLS: expected a certificate and its key, or neither and no authority; got"
-                            + " certificate '%s', key '%s', authority '%s'"
-                                    .formatted(tlsCert, tlsKey, tlsCa));
+                    "TLS requires both a certificate and its key (--tls-cert and --tls-key); got certificate '%s', key '%s', CA '%s'"
+                            .formatted(tlsCert, tlsKey, tlsCa));
         }
         if (httpTls && tlsCert.isEmpty()) {
             throw new IllegalArgumentException(
-                    "HTTP over TLS: expected a certificate and its key (--tls-cert, --tls-key), got"
-                            + " none");
+                    "--http-tls requires a certificate and its key; set --tls-cert and --tls-key");
         }
         if (!tokensFile.isEmpty() && clusterSecret.isEmpty()) {
             throw new IllegalArgumentException(
-                    "tokens: expected a cluster secret beside them (WALRUS_CLUSTER_SECRET), or a"
-                            + " client could pass for another node; got none");
+                    "--tokens requires a cluster secret, because a client could otherwise"
+                            + " impersonate a node; set WALRUS_CLUSTER_SECRET");
         }
     }
 
-    /** Options of a node that derives its memory budget from the heap. */
+    /** Creates options with the default memory budget, which is derived from the heap size. */
     public NodeOptions(
             int nodeId,
             String dataDir,
@@ -279,7 +293,7 @@ public record NodeOptions(
                 (long) MEMORY_BYTES_MAX.byDefault());
     }
 
-    /** Options of a node that founds a cluster with the default number of replicas. */
+    /** Creates options with the default number of replicas, storage backend and memory budget. */
     public NodeOptions(
             int nodeId,
             String dataDir,
@@ -367,7 +381,7 @@ public record NodeOptions(
         Advertised host = Advertised.parse(what, text, false);
         if (host.port() != 0) {
             throw new IllegalArgumentException(
-                    "%s: expected a host alone, since its port is an option of its own; got '%s'"
+                    "%s: expected a host without a port, got '%s'; the port is a separate option"
                             .formatted(what, text));
         }
         return host.host();
@@ -380,24 +394,31 @@ public record NodeOptions(
     }
 
     /**
-     * Reads options from JSON, which may have comments and a comma behind the last option; what is
-     * missing has its default, what is unknown is refused.
+     * Reads options from JSON, which may contain comments and a trailing comma. Missing options
+     * take their default values.
+     *
+     * @throws IllegalArgumentException if the JSON is malformed, or an option is unknown or invalid
      */
     public static NodeOptions fromJson(String json) {
         return new OptionsText("node options", json)
                 .with(OptionValues.of(Map.of()), DEFAULTS::with);
     }
 
-    /** All options as JSON; {@link #fromJson} of it gives equal options. */
+    /**
+     * Returns all options as JSON, in a form that {@link #fromJson} reads back to equal options.
+     */
     public String toJson() {
         try {
             return JSON.writeValueAsString(this);
         } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("options are always printable", impossible);
+            throw new IllegalStateException("cannot serialize the options as JSON", impossible);
         }
     }
 
-    /** The directory of this node's files: the data directory, or the instance's part of it. */
+    /**
+     * Returns the directory that holds this node's files: the data directory, or its subdirectory
+     * {@code instanceKey} if that option is set.
+     */
     @JsonIgnore
     public Path directory() {
         return instanceKey.isEmpty() ? Path.of(dataDir) : Path.of(dataDir, instanceKey);
@@ -492,7 +513,12 @@ public record NodeOptions(
         return Duration.ofMillis(millis);
     }
 
-    /** These options with some of them changed: {@code DEFAULTS.with(d -> d.clientPort = 0)}. */
+    /**
+     * Returns a copy of these options with the given changes, for example {@code DEFAULTS.with(d ->
+     * d.clientPort = 0)}.
+     *
+     * @throws IllegalArgumentException if the resulting options are invalid
+     */
     public NodeOptions with(java.util.function.Consumer<Draft> change) {
         Draft draft = Draft.of(this);
         change.accept(draft);
@@ -500,8 +526,9 @@ public record NodeOptions(
     }
 
     /**
-     * Options that are being changed; the fields are those of {@link NodeOptions}, and are checked
-     * when the change is done.
+     * A mutable copy of the options, which {@link NodeOptions#with} passes to its callback. Each
+     * field corresponds to the {@link NodeOptions} component of the same name. The values are
+     * validated when the callback returns.
      */
     public static final class Draft {
         public int nodeId;
@@ -564,7 +591,7 @@ public record NodeOptions(
                         : new IllegalStateException(refused);
             } catch (ReflectiveOperationException missing) {
                 throw new IllegalStateException(
-                        "expected a field of the draft for each component", missing);
+                        "NodeOptions.Draft must have a field for each record component", missing);
             }
         }
     }

@@ -8,12 +8,12 @@ import io.vertx.core.shareddata.Shareable;
 import java.util.Optional;
 
 /**
- * A node by deployment, as {@code walrus:node} or by this class; its options come as the
- * deployment's JSON configuration, see {@link NodeOptions#fromJson}.
+ * A verticle that runs a node. Deploy it by the name {@code walrus:node} or by this class, and pass
+ * the node's options as the deployment's JSON configuration (see {@link NodeOptions#fromJson}).
  *
- * <p>{@link WalrusNode#deployed} finds the running node. Undeploying the verticle, or closing
- * Vert.x, stops the node as {@link WalrusNode#stop} does. It can then be deployed again on the same
- * directory.
+ * <p>{@link WalrusNode#deployed} returns the running node. Undeploying the verticle or closing
+ * Vert.x stops the node in the same way as {@link WalrusNode#stop}. The verticle can then be
+ * deployed again on the same directory.
  */
 public final class NodeVerticle extends VerticleBase {
 

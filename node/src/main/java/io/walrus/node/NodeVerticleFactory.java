@@ -8,7 +8,8 @@ import io.walrus.metadata.raft.classpath.HostLibraries;
 import java.util.concurrent.Callable;
 
 /**
- * Lets an application deploy a node by the name {@code walrus:node}; found by Vert.x as a service.
+ * Lets an application deploy a node by the name {@code walrus:node}. Vert.x discovers this factory
+ * through the service loader.
  */
 public final class NodeVerticleFactory implements VerticleFactory {
 
@@ -30,7 +31,9 @@ public final class NodeVerticleFactory implements VerticleFactory {
         } else {
             promise.fail(
                     new IllegalArgumentException(
-                            "expected walrus:node, got " + verticleName + "; there is no other"));
+                            "unknown verticle "
+                                    + verticleName
+                                    + "; the only supported name is walrus:node"));
         }
     }
 

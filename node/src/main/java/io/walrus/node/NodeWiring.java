@@ -159,7 +159,8 @@ final class NodeWiring {
     private static void keepsEarlier(String port, Throwable failure) {
         LOG.log(
                 System.Logger.Level.WARNING,
-                "the {0} port keeps its earlier certificate: {1}",
+                "cannot load the new certificate, so the {0} port continues to use the previous"
+                        + " one: {1}",
                 port,
                 failure.getMessage());
     }
@@ -244,7 +245,7 @@ final class NodeWiring {
                         failure ->
                                 LOG.log(
                                         System.Logger.Level.DEBUG,
-                                        "the free space is not known: {0}",
+                                        "cannot determine the free disk space: {0}",
                                         failure.getMessage()));
     }
 

@@ -79,7 +79,7 @@ final class OutOfMemoryWatch {
         OutOfMemory.check(thrown);
         Handler<Throwable> ofHost = vertx.exceptionHandler();
         if (ofHost == null) {
-            LOG.log(System.Logger.Level.ERROR, "a handler failed", thrown);
+            LOG.log(System.Logger.Level.ERROR, "unhandled exception in a Vert.x handler", thrown);
         } else {
             ofHost.handle(thrown);
         }

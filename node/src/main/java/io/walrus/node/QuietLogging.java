@@ -7,8 +7,8 @@ import io.walrus.node.logging.NodeLogging;
 import java.util.stream.Stream;
 
 /**
- * Logs warnings to standard error in an application that has no configuration of Logback. Without
- * it, Logback prints every debug message of every library.
+ * Logs warnings to standard error in an application that has no Logback configuration. Without this
+ * class, Logback prints every debug message of every library.
  *
  * <p>The runnable jar registers this class as a service, but the {@code walrus-node} library does
  * not. An application that uses Logback can opt in by naming this class in its own {@code

@@ -73,7 +73,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                         late ->
                                 new Reply.Err(
                                         ErrorCode.NO_LEADER,
-                                        "not done within %d s, it goes on: %s"
+                                        "draining did not finish within %d s and continues in the background: %s"
                                                 .formatted(
                                                         DRAIN_MILLIS_MAX / 1_000,
                                                         late.getMessage())));
@@ -84,9 +84,9 @@ final class RaftMembershipChanges implements MembershipChanges {
         return undrainThen(
                 new Reply.Err(
                         ErrorCode.NO_LEADER,
-                        "no other node is live and takes what node "
+                        "no other live node can take over from node "
                                 + nodeId
-                                + " leads; it leads as before"));
+                                + ", so it remains the leader of its topics"));
     }
 
     /** Where no majority agrees in time, the node goes on asking behind the refusal. */
@@ -158,11 +158,14 @@ final class RaftMembershipChanges implements MembershipChanges {
     private static Reply notAgreed(Throwable why) {
         String what =
                 why instanceof TimeoutException
-                        ? "the cluster has not agreed within %d s, the node goes on asking"
+                        ? "the cluster did not confirm the change within %d s, and the node keeps retrying"
                                 .formatted(UNDRAIN_MILLIS_MAX / 1_000)
                         : why.getMessage();
         return new Reply.Err(
-                ErrorCode.UNKNOWN, what + "; METRICS tells who drains, UNDRAIN again is safe");
+                ErrorCode.UNKNOWN,
+                what
+                        + "; 'walrus cluster health' shows which nodes are draining, and it is safe"
+                        + " to run 'walrus node drain --undo' again");
     }
 
     @Override
@@ -171,12 +174,12 @@ final class RaftMembershipChanges implements MembershipChanges {
             return done(
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
-                            "a cluster of one cannot be left; stop the node instead"));
+                            "the only node of a cluster cannot leave it; stop the node instead"));
         }
         boolean isCopied = metadata.view().featureLevel() >= FeatureLevel.REPLICAS;
         List<String> held = force || isCopied ? List.of() : onlyHere();
         if (!held.isEmpty()) {
-            return done(onlyCopy("it alone holds " + counted(held)));
+            return done(onlyCopy("it holds the only copy of " + counted(held)));
         }
         return drain().compose(
                         drained -> {
@@ -205,7 +208,7 @@ final class RaftMembershipChanges implements MembershipChanges {
                         late ->
                                 new Reply.Err(
                                         ErrorCode.NO_LEADER,
-                                        "node %d still has to copy %d segments to others%s; it leads nothing more, LEAVE again goes on"
+                                        "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
                                                 .formatted(
                                                         nodeId,
                                                         plane.segmentsToCopy(),
@@ -222,8 +225,8 @@ final class RaftMembershipChanges implements MembershipChanges {
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             node == nodeId
-                                    ? "a node does not remove itself; LEAVE does that"
-                                    : "no member is node %d; members are %s"
+                                    ? "a node cannot remove itself; LEAVE does that"
+                                    : "node %d is not a member of the cluster; the members are %s"
                                             .formatted(node, view.nodes().keySet())));
         }
         if (metadata.liveNodes().contains(node)) {
@@ -246,8 +249,8 @@ final class RaftMembershipChanges implements MembershipChanges {
     private static Reply.Err isAlive(int node) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
-                ("node %d is alive, or was a moment ago; have it LEAVE, or stop it and try again"
-                                + " after a few seconds")
+                ("node %d is alive, or was a moment ago; run 'walrus node leave' against it, or"
+                                + " stop it and try again in a few seconds")
                         .formatted(node));
     }
 
@@ -261,15 +264,19 @@ final class RaftMembershipChanges implements MembershipChanges {
                 case ONLY_COPY ->
                         new Reply.Err(
                                 ErrorCode.ONLY_COPY,
-                                ("node %d holds the only copy of %s, or may have acknowledged entries in them that the other nodes lack; start it to read them, or"
-                                                + " REMOVE %d force gives them up")
+                                ("node %d holds the only copy of %s, or may have acknowledged"
+                                                + " entries in them that the other nodes lack; start it to"
+                                                + " read those entries. Alternatively, REMOVE %d force gives"
+                                                + " them up")
                                         .formatted(node, refused.found(), node));
                 default -> new Reply.Err(ErrorCode.NO_LEADER, refused.message());
             };
         }
         return new Reply.Err(
                 ErrorCode.UNKNOWN,
-                "the cluster did not answer; METRICS tells the members, REMOVE again is safe");
+                "the cluster did not respond, so the node may or may not have been removed; 'walrus"
+                        + " metrics' lists the members, and it is safe to run 'walrus node remove'"
+                        + " again");
     }
 
     /** The cluster itself looks once more whether anything is here alone: we may be behind it. */
@@ -319,7 +326,9 @@ final class RaftMembershipChanges implements MembershipChanges {
     private Reply refusalOf(Outcome outcome) {
         if (!(outcome instanceof Outcome.Refused refused)) {
             return new Reply.Err(
-                    ErrorCode.UNKNOWN, "the cluster did not answer; METRICS tells the members");
+                    ErrorCode.UNKNOWN,
+                    "the cluster did not respond, so the node may or may not have left; 'walrus"
+                            + " metrics' lists the members");
         }
         return refused.code() == RefusalCode.ONLY_COPY
                 ? onlyCopy(refused.found())
@@ -329,7 +338,7 @@ final class RaftMembershipChanges implements MembershipChanges {
     private Reply onlyCopy(String held) {
         return new Reply.Err(
                 ErrorCode.ONLY_COPY,
-                "node %d: %s; they cannot be read any more when it has left; LEAVE force leaves all the same"
+                "node %d: %s; those entries will be unreadable after it leaves. LEAVE force leaves the cluster anyway"
                         .formatted(nodeId, held));
     }
 

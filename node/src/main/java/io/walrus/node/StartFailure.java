@@ -24,7 +24,7 @@ final class StartFailure {
     static String explain(Throwable failure, NodeOptions options) {
         if (causeOf(failure, SecondClusterException.class)
                 instanceof SecondClusterException second) {
-            return "%s. Start it with --join %s to join as a new store; nothing in %s keeps it from that"
+            return "%s. Start it with --join %s to join as a new store; you do not need to empty %s first"
                     .formatted(second.getMessage(), second.memberAddress(), options.directory());
         }
         if (causeOf(failure, MetadataStartException.class)
@@ -32,7 +32,7 @@ final class StartFailure {
             return refused.getMessage();
         }
         if (causeOf(failure, NodeRemovedException.class) instanceof NodeRemovedException removed) {
-            return "%s; nothing in %s was changed. Start it with --join HOST:RAFTPORT to come back with what it holds, or with an empty --data-dir and --join HOST:RAFTPORT as a new member"
+            return "%s; nothing in %s was changed. Start it with --join HOST:RAFTPORT to rejoin with its data, or with an empty --data-dir and --join HOST:RAFTPORT to join as a new member"
                     .formatted(removed.getMessage(), options.directory());
         }
         if (causeOf(failure, OutdatedDirectoryException.class)
@@ -109,7 +109,7 @@ final class StartFailure {
             return "permission denied";
         }
         if (refused instanceof NoSuchFileException) {
-            return "there is no such file";
+            return "no such file";
         }
         return refused.getReason() == null
                 ? refused.getClass().getSimpleName()

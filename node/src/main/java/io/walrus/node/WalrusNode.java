@@ -16,16 +16,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A node inside a Vert.x application.
+ * A Walrus node that is embedded in a Vert.x application.
  *
  * <pre>{@code
  * WalrusNode node = WalrusNode.create(vertx, NodeOptions.DEFAULTS);
  * node.start().onSuccess(started -> connectTo(started.clientPort()));
  * }</pre>
  *
- * <p>Any thread may call; nothing blocks. Two nodes in one JVM share nothing. After {@link #stop}
- * no thread, port, lock or file handle of the node is left, and another node may be created on the
- * same directory.
+ * <p>All methods may be called from any thread, and none of them blocks. Nodes in the same JVM are
+ * independent of each other. When {@link #stop} completes, the node has released all its threads,
+ * ports, locks and file handles, and a new node can be created on the same directory.
  */
 public final class WalrusNode {
 
@@ -70,20 +70,24 @@ public final class WalrusNode {
                 failure);
     }
 
-    /** A node that does nothing yet. */
+    /** Creates a node without starting it. Call {@link #start} next. */
     public static WalrusNode create(Vertx vertx, NodeOptions options) {
         return new WalrusNode(vertx, options, false, WalrusNode::stop);
     }
 
     /**
-     * Opens the directory, listens, joins or founds the cluster; completes when requests are
-     * served. Once per instance. A failure leaves nothing behind.
+     * Opens the data directory, binds the ports, and joins or creates the cluster. The future
+     * completes when the node is serving requests.
+     *
+     * <p>A node can be started only once. If the start fails, the node releases everything that it
+     * has opened.
      */
     public Future<WalrusNode> start() {
         if (!life.compareAndSet(Life.NEW, Life.STARTED)) {
             return Future.failedFuture(
                     new IllegalStateException(
-                            "a node starts once; create another one on the same directory"));
+                            "a node can be started only once; create a new WalrusNode on the same"
+                                    + " directory"));
         }
         return wiring.start(this::stopAfter)
                 .map(this)
@@ -100,9 +104,9 @@ public final class WalrusNode {
     }
 
     /**
-     * Hands the node's topics over to other live nodes, which takes three seconds at most. The node
-     * then refuses new requests, finishes those in progress and closes everything. Every call
-     * completes when the node has stopped.
+     * Stops the node. It first hands its topics over to other live nodes, which takes at most three
+     * seconds. It then rejects new requests, finishes those in progress and releases its resources.
+     * This method may be called more than once; each future completes when the node has stopped.
      *
      * <p>The node stops in the same way when the verticle that started it is undeployed, or when
      * Vert.x is closed.
@@ -148,78 +152,89 @@ public final class WalrusNode {
     }
 
     /**
-     * Completes when the node has left its cluster because a client asked it to ({@code LEAVE}):
-     * stop it then.
+     * Returns a future that completes when the node has left its cluster at a client's request
+     * ({@code walrus node leave}, or {@code LEAVE} in the protocol). The application should then
+     * call {@link #stop}.
      */
     public Future<Void> left() {
         return wiring.left();
     }
 
     /**
-     * Fails, with the cause, when a part of the node has stopped by itself: a damaged disk under
-     * the metadata, a state that differs from the other nodes', or the node was removed from its
-     * cluster while it was cut off. Nothing is acknowledged any more then; stop the node. Also
-     * fails, with the {@link OutOfMemoryError}, when the node has run out of memory; it then stops
-     * automatically, and {@link #stop} waits for that. Never completes otherwise.
+     * Returns a future that fails if the node hits a fatal error. It never succeeds.
+     *
+     * <p>The future fails with the cause if the disk that holds the metadata fails, if the node's
+     * state diverges from that of the other nodes, or if the node was removed from its cluster
+     * while it was unreachable. The node no longer acknowledges anything, and the application
+     * should call {@link #stop}.
+     *
+     * <p>If the node runs out of memory, the future fails with the {@link OutOfMemoryError}. In
+     * that case the node stops automatically, and {@link #stop} waits for it to finish.
      */
     public Future<Void> failure() {
         return wiring.failure();
     }
 
     /**
-     * A client of this node in its own process: the interface that TCP clients have, without a
-     * connection. What holds for one connection holds for it: order, limits, and answers on the
-     * caller's context. Closing it closes nothing else; it ends with the verticle that asks for it,
-     * or with the node. Its appends are sent once and not numbered.
+     * Returns an in-process client of this node. It has the same interface as a TCP client and
+     * behaves like a single connection: the same ordering and limits apply, and results are
+     * delivered on the caller's context. Its appends are sent once, without sequence numbers.
      *
-     * @throws IllegalStateException before {@link #start} has completed
+     * <p>Closing the client does not affect the node or other clients. The client is closed
+     * automatically when the verticle that requested it is undeployed, or when the node stops.
+     *
+     * @throws IllegalStateException if {@link #start} has not completed, or the node has stopped
      */
     public WalrusClient client() {
         WalrusClient client = life.get() == Life.STARTED ? wiring.client() : null;
         if (client == null) {
             throw new IllegalStateException(
-                    "node %d: expected a started node, this one has not started or is stopped"
+                    "node %d is not running; call client() after start() has completed and before stop()"
                             .formatted(options.nodeId()));
         }
         return client;
     }
 
     /**
-     * The node that {@link NodeVerticle} runs on this Vert.x under an id; empty if there is none.
+     * Returns the node with the given id that a {@link NodeVerticle} is running on this Vert.x
+     * instance, or an empty optional if there is none.
      */
     public static Optional<WalrusNode> deployed(Vertx vertx, int nodeId) {
         return NodeVerticle.find(vertx, nodeId);
     }
 
-    /** The options that it was created with. */
+    /** Returns the options that the node was created with. */
     public NodeOptions options() {
         return options;
     }
 
     /**
-     * The port that clients connect to; known when {@link #start} has completed. 0 if there is
-     * none.
+     * Returns the port that clients connect to, or 0 if the node has no client port. The value is
+     * available once {@link #start} has completed.
      */
     public int clientPort() {
         return wiring.clientPort();
     }
 
-    /** The HTTP port; known when {@link #start} has completed, -1 if none was wanted. */
+    /**
+     * Returns the HTTP port, or -1 if it is disabled. The value is available once {@link #start}
+     * has completed.
+     */
     public int httpPort() {
         return wiring.httpPort();
     }
 
-    /** Client connections that are open at this moment. */
+    /** Returns the number of open client connections. */
     public int connections() {
         return wiring.clientConnections().open();
     }
 
-    /** The metadata port; known when {@link #start} has completed. */
+    /** Returns the Raft port. The value is available once {@link #start} has completed. */
     public int raftPort() {
         return wiring.metadata().actualPort();
     }
 
-    /** How the metadata cluster stands, as this node knows it. */
+    /** Returns this node's view of the Raft group that replicates the metadata. */
     public RaftStatus raftStatus() {
         return wiring.metadata().status();
     }
@@ -233,12 +248,12 @@ public final class WalrusNode {
         return wiring.metadata().view();
     }
 
-    /** The counters of the log engine; known when {@link #start} has completed. */
+    /** Returns the log's statistics. They are available once {@link #start} has completed. */
     public WalStats logStats() {
         return wiring.store().stats();
     }
 
-    /** What opening the log found and cut. */
+    /** Returns a report of what the node found and truncated when it opened its log. */
     public RecoveryReport recovery() {
         return wiring.store().recovery();
     }

@@ -61,7 +61,7 @@ final class WatchedFiles<T> {
                 .onSuccess(
                         read -> {
                             if (read != null) {
-                                LOG.log(System.Logger.Level.INFO, "read again: {0}", files);
+                                LOG.log(System.Logger.Level.INFO, "reloaded {0}", files);
                                 whenRead.accept(read);
                             }
                         })
@@ -69,8 +69,8 @@ final class WatchedFiles<T> {
                         failure ->
                                 LOG.log(
                                         System.Logger.Level.WARNING,
-                                        "{0} changed and cannot be used, what was read before stays"
-                                                + " in force: {1}",
+                                        "cannot reload {0}, so the previous version remains in"
+                                                + " effect: {1}",
                                         files,
                                         failure.getMessage()));
     }

@@ -1,10 +1,10 @@
 /**
- * A Walrus node: the API for applications, and the wiring of its parts.
+ * The API for running a Walrus node inside an application.
  *
- * <p>{@link io.walrus.node.WalrusNode} starts and stops a node inside a Vert.x application, {@link
- * io.walrus.node.NodeVerticle} does the same by deployment, {@link io.walrus.node.LocalCluster}
- * runs several nodes in one process, and {@link io.walrus.node.NodeMain} is the main class of the
- * runnable jar. {@code NodeWiring} creates the storage, metadata, routing and ports of a node in
- * the order in which they need each other. Any thread may call; only the main class blocks.
+ * <p>{@link io.walrus.node.WalrusNode} starts and stops a node in a Vert.x application, and {@link
+ * io.walrus.node.NodeVerticle} does the same as a deployable verticle. Both are configured with
+ * {@link io.walrus.node.NodeOptions}. {@link io.walrus.node.LocalCluster} runs several nodes in one
+ * process, and {@link io.walrus.node.NodeMain} is the main class of the runnable jar. The API may
+ * be called from any thread. Only the main class and {@code LocalCluster.create} block.
  */
 package io.walrus.node;

@@ -53,8 +53,8 @@ class AddressOptionsTest {
     void aPortInAHostIsRefusedWithTheReason() {
         assertThatThrownBy(() -> with(draft -> draft.clientHost = "127.0.0.1:8080"))
                 .hasMessage(
-                        "client host: expected a host alone, since its port is an option of its own;"
-                                + " got '127.0.0.1:8080'");
+                        "client host: expected a host without a port, got '127.0.0.1:8080'; the port"
+                                + " is a separate option");
         assertThatThrownBy(() -> with(draft -> draft.join = List.of("http://db-1:6000")))
                 .hasMessage(
                         "join: expected host:port, got 'http://db-1:6000'; leave out http:// and write"

@@ -245,7 +245,7 @@ class ConsoleKeysTest {
         press("Escape");
         untilFocused("orders 2");
         assertThat(page.text("document.getElementById('browse-result').textContent"))
-                .startsWith("Choose a place");
+                .startsWith("Enter a segment and an offset");
         assertThat(page.is("document.getElementById('browse-close').disabled")).isTrue();
     }
 

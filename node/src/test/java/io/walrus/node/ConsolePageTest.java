@@ -58,7 +58,7 @@ class ConsolePageTest {
                 NodeFixture.start(dir.resolve("node"), draft -> draft.httpPort = 0)) {
             String page = browser.render(origin(node) + "/?still");
             assertThat(page)
-                    .contains("No topic yet. Create one:")
+                    .contains("No topics yet. Create one:")
                     .contains("walrus topic create events");
         }
     }

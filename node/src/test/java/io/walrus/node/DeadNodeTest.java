@@ -78,14 +78,14 @@ class DeadNodeTest {
                         .until(
                                 () ->
                                         client.ask("REMOVE " + dead + " force")
-                                                .matches("OK|.*no member is node.*"));
+                                                .matches("OK|.*is not a member of the cluster.*"));
                 await().atMost(PATIENCE)
                         .until(() -> !three.node(other).raftStatus().voters().contains(dead));
                 assertThat(client.ask("STATE events"))
                         .contains("\"missing_segments\":[" + place.split(" ")[0] + "]");
                 assertThat(client.ask("FETCH events " + place)).startsWith("ERR GONE ");
                 await().atMost(PATIENCE).until(() -> client.ask("PUT events b").equals("OK"));
-                assertThat(client.ask("REMOVE " + dead + " force")).contains("no member");
+                assertThat(client.ask("REMOVE " + dead + " force")).contains("is not a member");
                 three.startAgain(dead);
                 await().atMost(PATIENCE)
                         .until(() -> three.node(other).raftStatus().voters().size() == 3);

@@ -143,7 +143,7 @@ class EmbeddingTest {
         assertThat(last.succeeded()).isTrue();
         assertThatThrownBy(() -> NodeFixture.await(client.put("events", Buffer.buffer("late"))))
                 .satisfies(late -> assertThat(codeOf(late)).isEqualTo(ErrorCode.STOPPING));
-        assertThatThrownBy(node::client).hasMessageContaining("is stopped");
+        assertThatThrownBy(node::client).hasMessageContaining("is not running");
     }
 
     @Test
@@ -169,7 +169,7 @@ class EmbeddingTest {
     @Test
     void unknownVerticleNameIsRefusedWithTheKnownOne() {
         assertThatThrownBy(() -> NodeFixture.await(vertx.deployVerticle("walrus:nod")))
-                .hasMessageContaining("expected walrus:node, got walrus:nod");
+                .hasMessageContaining("unknown verticle walrus:nod;");
     }
 
     @Test
@@ -181,7 +181,7 @@ class EmbeddingTest {
                                             draft.clientPort = NodeOptions.NO_PORT;
                                             draft.join = List.of("127.0.0.1:6000");
                                         }))
-                .hasMessageContaining("client port: expected one");
+                .hasMessageContaining("must have a client port");
     }
 
     private WalrusNode startWithoutPort(Consumer<NodeOptions.Draft> change) {

@@ -88,8 +88,8 @@ class NodeOptionRowsTest {
         assertThatThrownBy(
                         () -> OptionValues.ofEnvironment(Map.of("WALRUS_MONITOR_CHECK_MS", value)))
                 .hasMessage(
-                        "environment variable WALRUS_MONITOR_CHECK_MS: expected a number of 10 or"
-                                + " more, got '"
+                        "environment variable WALRUS_MONITOR_CHECK_MS must be a number that is at"
+                                + " least 10, got '"
                                 + value
                                 + "'");
     }

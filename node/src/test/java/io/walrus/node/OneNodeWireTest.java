@@ -71,7 +71,7 @@ class OneNodeWireTest {
     @Test
     void drainWithoutAnotherNodeIsRefused() {
         client.ask("REGISTER events");
-        assertThat(client.ask("DRAIN")).startsWith("ERR NO_LEADER ").contains("leads as before");
+        assertThat(client.ask("DRAIN")).startsWith("ERR NO_LEADER ").contains("remains the leader");
         await().until(() -> client.ask("REGISTER later").equals("OK"));
         await().until(() -> client.ask("PUT later x").equals("OK"));
     }

@@ -26,7 +26,7 @@ class StartFailureTest {
                 NodeOptions.fromJson("{\"tlsCert\": \"/none/c.pem\", \"tlsKey\": \"/none/k.pem\"}");
 
         assertThat(StartFailure.explain(new NoSuchFileException("/none/k.pem"), options))
-                .isEqualTo("--tls-key: cannot read /none/k.pem: there is no such file");
+                .isEqualTo("--tls-key: cannot read /none/k.pem: no such file");
     }
 
     @ParameterizedTest
@@ -88,6 +88,6 @@ class StartFailureTest {
     void unknownKeyIsRefusedWithItsNameAndWhereToFindTheOthers() {
         assertThatThrownBy(() -> NodeOptions.fromJson("{\"dataDirr\": \"x\"}"))
                 .hasMessage(
-                        "node options: no option is named 'dataDirr'; did you mean 'dataDir'? 'walrus node --print-config' shows those there are");
+                        "node options: unknown option 'dataDirr'; did you mean 'dataDir'? 'walrus node --print-config' lists all options");
     }
 }

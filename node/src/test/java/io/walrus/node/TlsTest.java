@@ -177,6 +177,6 @@ class TlsTest {
                                         .close())
                 .hasStackTraceContaining("rubbish.crt: expected certificates in PEM");
         assertThatThrownBy(() -> NodeOptions.DEFAULTS.with(draft -> draft.tlsCert = "node.crt"))
-                .hasMessageContaining("expected a certificate and its key");
+                .hasMessageContaining("TLS requires both a certificate and its key");
     }
 }

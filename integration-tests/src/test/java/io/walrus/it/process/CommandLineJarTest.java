@@ -135,7 +135,7 @@ class CommandLineJarTest {
         WalrusJar.Result doctor =
                 WalrusJar.run("doctor", "--data-dir", dir.toString(), "--millis", "20");
         assertThat(doctor.exitCode()).isLessThan(2);
-        assertThat(doctor.out()).contains("durable appends").contains("will hurt");
+        assertThat(doctor.out()).contains("durable appends").contains("serious problem");
     }
 
     @Test

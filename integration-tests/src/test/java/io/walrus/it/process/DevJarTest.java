@@ -50,7 +50,8 @@ class DevJarTest {
         Path mine = Files.writeString(dir.resolve("letter.txt"), "dear");
         WalrusJar.Result result = dev("", "--data-dir", dir.toString());
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.err()).contains("expected an empty directory or one of 'walrus dev'");
+        assertThat(result.err())
+                .contains("expected an empty directory or one created by 'walrus dev'");
         assertThat(dir.toFile().list()).containsExactly(mine.getFileName().toString());
     }
 }

@@ -48,7 +48,7 @@ class NodeCommandsTest {
             assertThatItHearsThatItIsOut();
             WalrusJar.Result alone = WalrusJar.run("node", "leave", "--addr", one.address());
             assertThat(alone.exitCode()).isEqualTo(1);
-            assertThat(alone.err()).contains("a cluster of one cannot be left");
+            assertThat(alone.err()).contains("the only node of a cluster cannot leave it");
         }
     }
 
@@ -96,7 +96,7 @@ class NodeCommandsTest {
         WalrusJar.Result twice =
                 WalrusJar.run("node", "--join", "127.0.0.1:1", "join", "127.0.0.1:2");
         assertThat(twice.exitCode()).isEqualTo(2);
-        assertThat(twice.err()).contains("given twice");
+        assertThat(twice.err()).contains("cannot be used together");
         for (String[] wrong :
                 new String[][] {{"node", "join", "nonsense"}, {"node", "--join", "nonsense"}}) {
             WalrusJar.Result result = WalrusJar.run(wrong);

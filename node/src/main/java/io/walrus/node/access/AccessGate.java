@@ -94,17 +94,17 @@ public final class AccessGate {
     private static Reply wantsToken() {
         return new Reply.Err(
                 ErrorCode.UNAUTHORIZED,
-                "this node wants a token that it knows; send AUTH <token> first");
+                "this node requires a valid token; send AUTH <token> first");
     }
 
     private static Reply forbidden(Grants grants, Command command) {
         String what =
                 command instanceof Command.OnTopic onTopic
                         ? command.verb() + " on topic " + onTopic.topic()
-                        : command.verb() + ", which needs 'admin' on *";
+                        : command.verb() + ", which requires the 'admin' right on *";
         return new Reply.Err(
                 ErrorCode.FORBIDDEN,
-                "the token '%s' may not do %s; the tokens file of the node says what it may"
+                "the token '%s' is not allowed to run %s; its rights are set in the node's tokens file"
                         .formatted(grants.name(), what));
     }
 }

@@ -48,12 +48,15 @@ public final class AccessRules {
      */
     public static AccessRules parse(String json) {
         JsonNode tokens = treeOf(json).path("tokens");
-        require(tokens.isArray(), "an object with an array 'tokens'", json.isBlank() ? "" : "none");
+        require(tokens.isArray(), "an object with a 'tokens' array", json.isBlank() ? "" : "none");
         var byHash = new HashMap<String, Grants>();
         for (JsonNode token : tokens) {
             Grants grants = grantsOf(token);
             Grants other = byHash.put(hashOf(grants.name(), token), grants);
-            require(other == null, "each token once", grants.name() + " has that of another");
+            require(
+                    other == null,
+                    "a different hash for each token",
+                    grants.name() + " with the same hash as another token");
         }
         return new AccessRules(true, byHash);
     }
@@ -69,7 +72,10 @@ public final class AccessRules {
 
     private static Grants grantsOf(JsonNode token) {
         String name = token.path("name").asText("");
-        require(!name.isBlank(), "a name for each token", token.isObject() ? "one without" : "");
+        require(
+                !name.isBlank(),
+                "a name for each token",
+                token.isObject() ? "a token without a name" : "");
         var unknown = new ArrayList<String>();
         token.fieldNames().forEachRemaining(unknown::add);
         unknown.removeAll(KEYS);
@@ -91,7 +97,7 @@ public final class AccessRules {
             String text = pattern.asText("");
             require(
                     text.matches("[A-Za-z0-9._-]*\\*?") && !text.isEmpty(),
-                    "a topic, or the beginning of one and *, for " + name,
+                    "a topic name or a prefix followed by * for " + name,
                     "'" + text + "'");
             patterns.add(text);
         }
@@ -102,8 +108,8 @@ public final class AccessRules {
         String hash = token.path("sha256").asText("").toLowerCase(Locale.ROOT);
         require(
                 hash.matches("[0-9a-f]{" + TokenHash.HEX_DIGITS + "}"),
-                "64 hexadecimal digits as 'sha256' of " + name,
-                hash.length() + " characters; 'walrus token' makes such a line");
+                "64 hexadecimal digits in the 'sha256' of " + name,
+                hash.length() + " characters; use 'walrus token' to generate an entry");
         return hash;
     }
 

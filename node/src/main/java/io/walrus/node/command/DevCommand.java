@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "dev",
         description = {
-            "Try it out: a cluster of three nodes in one process, and a prompt.",
-            "Takes the WALRUS_ environment variables that a node takes."
+            "Run a three-node development cluster in one process, with an interactive prompt.",
+            "Accepts the same WALRUS_ environment variables as 'walrus node'."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
@@ -44,26 +44,29 @@ final class DevCommand implements Callable<Integer> {
             names = "--data-dir",
             paramLabel = "DIR",
             description =
-                    "Keep the files there and go on with them next time"
-                            + " (default: a temporary directory that is removed at the end).")
+                    "Directory in which to keep the data between runs (default: a temporary"
+                            + " directory that is deleted on exit).")
     private Path dataDir;
 
     @Option(
             names = "--port",
             paramLabel = "PORT",
             description =
-                    "Client port of node 1; the other two follow. 0 picks free ones (default: 0).")
+                    "Client port of node 1; nodes 2 and 3 use the next two ports. 0 picks free"
+                            + " ports (default: 0).")
     private int port;
 
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
             description =
-                    "Port of node 1 for its console page, metrics and health; the other two"
-                            + " follow. 0 picks free ones (default: 0).")
+                    "HTTP port of node 1, for the console, metrics and health checks; nodes 2 and 3"
+                            + " use the next two ports. 0 picks free ports (default: 0).")
     private int httpPort;
 
-    @Option(names = "--no-prompt", description = "Run until Ctrl-C or SIGTERM instead of a prompt.")
+    @Option(
+            names = "--no-prompt",
+            description = "Do not open a prompt; run until Ctrl-C or SIGTERM.")
     private boolean noPrompt;
 
     private final Map<String, String> environment;
@@ -102,7 +105,7 @@ final class DevCommand implements Callable<Integer> {
     private boolean isNoPort(String name, int given) {
         boolean isWrong = given < 0 || given > 65_535 - NODES;
         if (isWrong) {
-            err.println("walrus dev: " + name + ": expected 0 to 65532, got " + given);
+            err.println("walrus dev: " + name + " must be between 0 and 65532, got " + given);
         }
         return isWrong;
     }
@@ -137,7 +140,9 @@ final class DevCommand implements Callable<Integer> {
             err.println("walrus dev: " + failed.getCause().getMessage());
             return 1;
         } catch (TimeoutException late) {
-            err.println("walrus dev: no cluster within %d s".formatted(START_SECONDS_MAX));
+            err.println(
+                    "walrus dev: the cluster did not start within %d s"
+                            .formatted(START_SECONDS_MAX));
             return 1;
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -150,14 +155,16 @@ final class DevCommand implements Callable<Integer> {
     private void greet(LocalCluster cluster, Path dir) {
         for (WalrusNode node : cluster.nodes()) {
             err.printf(
-                    "  node %d  clients 127.0.0.1:%d  raft 127.0.0.1:%d  console http://127.0.0.1:%d/%n",
+                    "  node %d  clients 127.0.0.1:%d  raft 127.0.0.1:%d  console"
+                            + " http://127.0.0.1:%d/%n",
                     node.options().nodeId(), node.clientPort(), node.raftPort(), node.httpPort());
         }
         err.println(
                 dataDir != null
-                        ? "files stay in " + dir
-                        : "files go when this ends; --data-dir DIR keeps them");
-        err.println("from elsewhere: walrus --addr " + cluster.addresses() + " put TOPIC DATA");
+                        ? "data is kept in " + dir
+                        : "data is deleted on exit; use --data-dir DIR to keep it");
+        err.println(
+                "from another terminal: walrus --addr " + cluster.addresses() + " put TOPIC DATA");
         if (noPrompt) {
             err.println("stop it with Ctrl-C or SIGTERM");
         }

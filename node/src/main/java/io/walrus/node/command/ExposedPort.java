@@ -21,10 +21,10 @@ final class ExposedPort {
         }
         String what =
                 hasTokens
-                        ? "tokens and entries cross the network as they are; --tls-cert encrypts"
-                                + " them"
-                        : "whoever reaches it may read, write and delete; --tokens asks who it is"
-                                + (hasTls ? "" : ", --tls-cert encrypts");
+                        ? "tokens and entries are sent unencrypted; use --tls-cert to enable TLS"
+                        : "anyone who can reach it can read, write and delete data; use --tokens to"
+                                + " require authentication"
+                                + (hasTls ? "" : " and --tls-cert to enable TLS");
         return Optional.of("the client port is open on " + options.clientHost() + ": " + what);
     }
 

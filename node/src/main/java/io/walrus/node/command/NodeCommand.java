@@ -38,7 +38,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "node",
         description =
-                "Run a node until Ctrl-C or SIGTERM; ask a running one to hand over; or recover a cluster.",
+                "Run a node until Ctrl-C or SIGTERM. The subcommands manage cluster membership and"
+                        + " recovery.",
         sortOptions = false,
         mixinStandardHelpOptions = true,
         modelTransformer = OptionFlags.class)
@@ -53,10 +54,12 @@ class NodeCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Options as JSON; flags and environment win over it.")
+            description = "JSON configuration file. Flags and environment variables override it.")
     private Path config;
 
-    @Option(names = "--print-config", description = "Print the options in force as JSON and exit.")
+    @Option(
+            names = "--print-config",
+            description = "Print the effective configuration as JSON and exit.")
     private boolean printConfig;
 
     @Option(
@@ -69,7 +72,8 @@ class NodeCommand implements Callable<Integer> {
             names = "--warm-up",
             paramLabel = "TIME",
             description =
-                    "Have the JVM compile the node's code after the start, for at most so long; 0 is off (default: "
+                    "Maximum time to spend warming up the JIT compiler after startup; 0 disables"
+                            + " the warm-up (default: "
                             + WARM_UP
                             + ").")
     private String warmUp;
@@ -78,7 +82,8 @@ class NodeCommand implements Callable<Integer> {
             names = "--busy-poll",
             paramLabel = "TIME",
             description =
-                    "Poll for the next request instead of sleeping while requests are less than this apart; 0 is off (default: "
+                    "Poll for the next request instead of sleeping while requests arrive within"
+                            + " this interval; 0 disables polling (default: "
                             + BUSY_POLL
                             + ").")
     private String busyPoll;
@@ -183,7 +188,7 @@ class NodeCommand implements Callable<Integer> {
                 text.equals("0") ? Optional.of(Duration.ZERO) : TimeSpan.parse(text);
         if (time.isEmpty() || time.get().toHours() > 0) {
             throw new IllegalArgumentException(
-                    "%s: expected 0 or a time below an hour, such as %s, got '%s'"
+                    "%s must be 0 or a duration of less than an hour, such as %s, got '%s'"
                             .formatted(given != null ? flag : variable, byDefault, text));
         }
         return time.get();
@@ -239,7 +244,7 @@ class NodeCommand implements Callable<Integer> {
                 .onFailure(
                         cause -> {
                             err.println(
-                                    "walrus node: stopped by itself: "
+                                    "walrus node: stopped unexpectedly: "
                                             + explanation.apply(cause, options));
                             exitCode.set(exitCode(cause));
                             stopped.countDown();

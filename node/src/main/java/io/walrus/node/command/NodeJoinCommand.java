@@ -16,7 +16,9 @@ import picocli.CommandLine.ParentCommand;
  */
 @Command(
         name = "join",
-        description = "Run a node that joins the cluster of ADDR; the same as node --join ADDR.",
+        description =
+                "Run a node that joins an existing cluster. Equivalent to 'walrus node --join"
+                        + " HOST:RAFTPORT'.",
         sortOptions = false,
         mixinStandardHelpOptions = true,
         modelTransformer = OptionFlags.class)
@@ -28,7 +30,7 @@ final class NodeJoinCommand extends NodeCommand {
             arity = "1",
             split = ",",
             paramLabel = "HOST:RAFTPORT",
-            description = "The raft address of a member, or of several split by commas.")
+            description = "Raft addresses of one or more members, separated by commas.")
     private List<String> members;
 
     private final PrintStream err;
@@ -46,7 +48,8 @@ final class NodeJoinCommand extends NodeCommand {
     public Integer call() {
         if (namesMembers() || before.namesMembers()) {
             err.println(
-                    "walrus node: join: members to join are given twice, as --join and behind 'join'; leave --join out and name them all behind 'join', split by commas");
+                    "walrus node: 'join' and --join cannot be used together; omit --join and list"
+                            + " all members after 'join', separated by commas");
             return 2;
         }
         inherit(before);

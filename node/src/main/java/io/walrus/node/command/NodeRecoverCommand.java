@@ -24,10 +24,10 @@ import picocli.CommandLine.ParentCommand;
 @Command(
         name = "recover",
         description = {
-            "Turn the directory of a stopped node into a cluster of one, after most nodes were lost"
-                    + " permanently.",
-            "It first shows what may be missing, and keeps the old metadata. The other nodes can"
-                    + " come back only with empty directories."
+            "Turn a stopped node into a single-node cluster after a majority of the nodes has been"
+                    + " permanently lost.",
+            "Shows what may be missing before it changes anything, and keeps a copy of the old"
+                    + " metadata. The other nodes can rejoin only with empty data directories."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
@@ -40,16 +40,20 @@ final class NodeRecoverCommand implements Callable<Integer> {
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "The surviving node's directory (default: as for 'walrus node').")
+            description =
+                    "Data directory of the surviving node (default: the same as for 'walrus"
+                            + " node').")
     private @Nullable String dataDir;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "The node's configuration, if that names the directory.")
+            description = "Configuration file from which to read the data directory.")
     private @Nullable Path config;
 
-    @Option(names = "--dry-run", description = "Show what may be missing, and change nothing.")
+    @Option(
+            names = "--dry-run",
+            description = "Show what may be missing without changing anything.")
     private boolean isDryRun;
 
     @Option(names = "--yes", description = "Do not ask for confirmation.")

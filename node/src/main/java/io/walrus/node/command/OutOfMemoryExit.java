@@ -24,7 +24,7 @@ final class OutOfMemoryExit {
 
     private final byte[] start = "walrus node: out of memory (".getBytes(StandardCharsets.US_ASCII);
     private final byte[] end =
-            "), so the process ends; start it again with more memory (-Xmx, -XX:MaxDirectMemorySize) or a lower memoryBytesMax\n"
+            "), exiting; restart it with more memory (-Xmx, -XX:MaxDirectMemorySize) or a lower memoryBytesMax\n"
                     .getBytes(StandardCharsets.US_ASCII);
     private final byte[] bytes = new byte[start.length + DETAIL_CHARS_MAX + end.length];
     private final ByteBuffer line = ByteBuffer.wrap(bytes);

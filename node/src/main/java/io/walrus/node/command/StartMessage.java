@@ -17,21 +17,21 @@ public final class StartMessage {
         NodeOptions options = node.options();
         int members = node.raftStatus().voters().size();
         return """
-               walrus %s: node %d is ready after %.1f s (%s)
-                 clients  %s
-                 raft     %s  %s of %s
-               %s\
-                 data     %s  fsync: %s
-                 recovery %s
-                 stop it with Ctrl-C or SIGTERM
-               """
+        walrus %s: node %d is ready after %.1f s (%s)
+          clients  %s
+          raft     %s  %s of %s
+        %s\
+          data     %s  fsync: %s
+          recovery %s
+          stop it with Ctrl-C or SIGTERM
+        """
                 .formatted(
                         WalrusVersion.current(),
                         options.nodeId(),
                         took.toMillis() / 1_000.0,
                         "pid " + ProcessHandle.current().pid(),
                         options.clientPort() == NodeOptions.NO_PORT
-                                ? "none but this process"
+                                ? "none (in-process only)"
                                 : HostPort.text(options.clientHost(), node.clientPort()),
                         HostPort.text(options.raftHost(), node.raftPort()),
                         node.raftStatus().role().toLowerCase(Locale.ROOT),

@@ -10,14 +10,14 @@ final class StopFailure {
 
     static String explain(Exception failure, long secondsMax) {
         if (failure instanceof TimeoutException) {
-            return "the stop took longer than %d s, so it ends here; what was acknowledged is safe, the next start may take longer"
+            return "shutdown did not finish within %d s, exiting anyway; acknowledged entries are safe, but the next start may take longer"
                     .formatted(secondsMax);
         }
         Throwable cause =
                 failure instanceof ExecutionException && failure.getCause() != null
                         ? failure.getCause()
                         : failure;
-        return "the stop was not clean: "
+        return "shutdown failed: "
                 + (cause.getMessage() == null ? cause.toString() : cause.getMessage());
     }
 }

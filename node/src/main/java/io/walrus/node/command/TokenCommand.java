@@ -12,35 +12,36 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "token",
         description = {
-            "Make a token for a client and print its entry for the tokens file of the nodes.",
-            "PATTERN is a topic, or the beginning of topics and *; 'admin' on * also moves nodes."
+            "Create a client token and print its entry for the nodes' tokens file.",
+            "PATTERN is a topic name, or a prefix followed by *. The admin right on * also allows"
+                    + " cluster administration, such as draining and removing nodes."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
 final class TokenCommand implements Callable<Integer> {
 
-    @Parameters(paramLabel = "NAME", description = "What people call it, for messages.")
+    @Parameters(paramLabel = "NAME", description = "Name that identifies the token in messages.")
     private String name;
 
     @Option(
             names = "--read",
             paramLabel = "PATTERN",
             split = ",",
-            description = "Topics it may read and take from.")
+            description = "Topics that the token may read and consume.")
     private List<String> read = List.of();
 
     @Option(
             names = "--write",
             paramLabel = "PATTERN",
             split = ",",
-            description = "Topics it may append to.")
+            description = "Topics that the token may append to.")
     private List<String> write = List.of();
 
     @Option(
             names = "--admin",
             paramLabel = "PATTERN",
             split = ",",
-            description = "Topics it may create, roll over and delete.")
+            description = "Topics that the token may create, roll over and delete.")
     private List<String> admin = List.of();
 
     private final PrintStream out;
@@ -54,14 +55,18 @@ final class TokenCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (read.isEmpty() && write.isEmpty() && admin.isEmpty()) {
-            err.println("walrus token: expected a right: --read, --write or --admin PATTERN");
+            err.println(
+                    "walrus token: specify at least one right with --read, --write or --admin"
+                            + " PATTERN");
             return 2;
         }
         try {
             NewToken made = NewToken.of(name, read, write, admin);
             out.println(made.token());
-            err.println("the line above is the token: give it to the client, it is kept nowhere");
-            err.println("for the file of --tokens, in {\"tokens\": [ … ]}:");
+            err.println(
+                    "The line above is the token. Give it to the client now, because it is not"
+                            + " stored anywhere.");
+            err.println("Add this entry to the {\"tokens\": [ … ]} array in the --tokens file:");
             err.println(made.entry());
             return 0;
         } catch (IllegalArgumentException refused) {

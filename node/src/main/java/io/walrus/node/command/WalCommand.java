@@ -16,9 +16,10 @@ import picocli.CommandLine.Unmatched;
  */
 @Command(
         name = "wal",
-        description = "Verify, dump or count a log's directory, without changing it.",
+        description = "Verify, dump or summarize a log directory without changing it.",
         customSynopsis =
-                "walrus wal (verify|dump|stats) DIR [options]; walrus wal for the whole usage")
+                "walrus wal (verify|dump|stats) DIR [options] (run 'walrus wal' to list the"
+                        + " options)")
 final class WalCommand implements Callable<Integer> {
 
     @Unmatched private final List<String> words = new ArrayList<>();

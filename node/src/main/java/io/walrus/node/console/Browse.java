@@ -28,8 +28,8 @@ final class Browse {
         if (!options.isLoopback()) {
             answer.problem(
                     403,
-                    "entries are shown on a loopback address only: this port knows no passwords; "
-                            + "use 'walrus tail', or a tunnel to this machine");
+                    "entries are served only on a loopback address, because this port has no"
+                            + " authentication; use 'walrus tail', or open a tunnel to this machine");
             return;
         }
         OptionalLong segment = answer.number("segment", 1, Integer.MAX_VALUE);

@@ -17,7 +17,7 @@ public record ConsoleOptions(String host, int port, int connectionsMax, long req
         require(1 <= connectionsMax, "at least 1 HTTP connection", connectionsMax);
         require(
                 1 <= requestMillis && requestMillis <= REQUEST_MILLIS_MAX,
-                "an HTTP time-out of 1 ms to a day",
+                "an HTTP timeout between 1 ms and one day",
                 requestMillis);
     }
 

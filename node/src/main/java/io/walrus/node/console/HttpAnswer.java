@@ -51,8 +51,12 @@ final class HttpAnswer {
 
     void failed(Throwable cause) {
         OutOfMemory.check(cause);
-        LOG.log(System.Logger.Level.WARNING, "no answer for {0}: {1}", request.path(), cause);
-        problem(500, "this node cannot tell at the moment; its log says why");
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "cannot handle the HTTP request for {0}: {1}",
+                request.path(),
+                cause);
+        problem(500, "this node could not handle the request; see its log for the cause");
     }
 
     void send(String type, String text) {
@@ -67,7 +71,9 @@ final class HttpAnswer {
         int bytes = body.length();
         if (bytes > SMALL_BYTES_MAX && unsent.freeBytes() < 0) {
             response.putHeader("Retry-After", "1");
-            problem(503, "other clients have not read their answers yet; try again");
+            problem(
+                    503,
+                    "too many responses are waiting for other clients to read them; try again");
             return;
         }
         String charset = type.startsWith("text/") ? "; charset=utf-8" : "";

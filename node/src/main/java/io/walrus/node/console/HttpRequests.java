@@ -58,8 +58,7 @@ final class HttpRequests {
             check(request, isAdmitted, answer);
         } catch (IllegalArgumentException unreadable) {
             answer.problem(
-                    400,
-                    "this request cannot be read; behind a % two hexadecimal digits are expected");
+                    400, "malformed request; each % must be followed by two hexadecimal digits");
         }
     }
 
@@ -67,10 +66,12 @@ final class HttpRequests {
         if (!isAdmitted && !isOpen(request.path())) {
             refuseAboveLimit(answer);
         } else if (!namesThisMachine(request)) {
-            answer.problem(421, "this port answers to localhost and 127.0.0.1 only");
+            answer.problem(
+                    421, "this port accepts only requests addressed to localhost or 127.0.0.1");
         } else if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
             request.response().putHeader("Allow", "GET, HEAD");
-            answer.problem(405, "this port is read-only: GET or HEAD, not " + request.method());
+            answer.problem(
+                    405, "this port is read-only; expected GET or HEAD, got " + request.method());
         } else if (!isOpen(request.path()) && !mayLook.test(ShownToken.of(request))) {
             refuseWithoutToken(answer);
         } else {
@@ -87,17 +88,17 @@ final class HttpRequests {
         answer.response().putHeader("Retry-After", "1");
         answer.problem(
                 503,
-                "this port serves "
+                "this port has reached its limit of "
                         + options.connectionsMax()
-                        + " connections already (httpConnectionsMax); close a console or try again");
+                        + " connections (httpConnectionsMax); close a console or try again");
     }
 
     private static void refuseWithoutToken(HttpAnswer answer) {
         answer.response().putHeader("WWW-Authenticate", ShownToken.CHALLENGE);
         answer.problem(
                 401,
-                "this node wants a token that may read every topic: send it as 'Authorization:"
-                        + " Bearer TOKEN', or give it to the browser as the password");
+                "this node requires a token that can read every topic; send it as 'Authorization:"
+                        + " Bearer TOKEN', or enter it as the password in your browser");
     }
 
     private boolean namesThisMachine(HttpServerRequest request) {
@@ -146,7 +147,8 @@ final class HttpRequests {
         } else {
             answer.problem(
                     404,
-                    "nothing is here; there are /, /metrics, /health/live, /health/ready and "
+                    "not found; the available paths are /, /metrics, /health/live, /health/ready"
+                            + " and "
                             + API
                             + "node|cluster|topics|cursors|groups|events|history|picture|live");
         }
@@ -184,10 +186,11 @@ final class HttpRequests {
         if (!words[0].equals("topics") || words.length != 2 && !isEntries) {
             answer.problem(
                     404,
-                    "the API has node, cluster, topics, topics/NAME, topics/NAME/entries, cursors,"
-                            + " events, history, picture and live");
+                    "not found; the API paths are node, cluster, topics, topics/NAME,"
+                            + " topics/NAME/entries, cursors, groups, events, history, picture and"
+                            + " live");
         } else if (!reports.knows(words[1])) {
-            answer.problem(404, "unknown topic; /api/v1/topics lists what there is");
+            answer.problem(404, "unknown topic; /api/v1/topics lists all topics");
         } else if (isEntries) {
             browse.answer(words[1], token, answer);
         } else {

@@ -54,7 +54,8 @@ final class Page {
     private static Buffer read(String file) {
         try (InputStream in = Page.class.getResourceAsStream(file)) {
             if (in == null) {
-                throw new IllegalStateException("the jar lacks the console's file " + file);
+                throw new IllegalStateException(
+                        "the console file " + file + " is missing from the jar");
             }
             return Buffer.buffer(in.readAllBytes());
         } catch (IOException broken) {

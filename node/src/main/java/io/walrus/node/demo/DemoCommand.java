@@ -14,9 +14,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "demo",
         description = {
-            "Stream files through three nodes, kill a leader hard halfway and delete its files,",
-            "and compare what comes back.",
-            "Starts nodes of its own on free ports in a temporary directory."
+            "Stream files through a three-node cluster and check that they survive a crash.",
+            "Halfway through, the demo kills the leader and deletes its data.",
+            "It starts its own nodes, on free ports and in a temporary directory."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
@@ -25,10 +25,10 @@ public final class DemoCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..*",
-            description = "Files to stream (default: the text files below the current folder).")
+            description = "Files to stream (default: the text files under the current directory).")
     private List<Path> files;
 
-    @Option(names = "--keep", description = "Keep the temporary directory and say where it is.")
+    @Option(names = "--keep", description = "Keep the temporary directory and print its path.")
     private boolean keep;
 
     private final PrintStream out;
@@ -60,12 +60,12 @@ public final class DemoCommand implements Callable<Integer> {
             return 2;
         }
         if (source.entries().isEmpty()) {
-            err.println("walrus demo: no text to stream; name a FILE that is not empty");
+            err.println("walrus demo: no text to stream; specify a FILE that is not empty");
             return 2;
         }
         if (source.entries().size() < DemoSource.ENTRIES_MIN) {
             err.println(
-                    "walrus demo: %d lines are too few to kill a node halfway; name a FILE of %d or more"
+                    "walrus demo: %d lines are too few to kill a node halfway through; specify a FILE with at least %d lines"
                             .formatted(source.entries().size(), DemoSource.ENTRIES_MIN));
             return 2;
         }

@@ -48,7 +48,7 @@ record DemoReport(
         int entries = source.entries().size();
         text.append('\n');
         line(text, "files", "%d, %.2f MB", digests.size(), megabytes());
-        line(text, "entries", "%d, one for each line", entries);
+        line(text, "entries", "%d, one per line", entries);
         line(
                 text,
                 "written",
@@ -70,7 +70,8 @@ record DemoReport(
         line(
                 text,
                 "recovery",
-                "another leader after %d ms; the killed node back, empty, %d ms after its start (first start of three: %d ms)",
+                "new leader after %d ms; the killed node rejoined with an empty directory in %d ms"
+                        + " (the initial start of all three took %d ms)",
                 failover.toMillis(),
                 recovery.toMillis(),
                 firstStart.toMillis());

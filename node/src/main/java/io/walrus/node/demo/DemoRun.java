@@ -84,8 +84,8 @@ final class DemoRun implements AutoCloseable {
         int stored = isKnown ? written : storedEntries();
         requireNothingLost(acked, stored);
         written = stored;
-        progress.says("the other two hold %d entries; going on behind them".formatted(stored));
-        progress.says("starting node %d again, with an empty directory".formatted(victim));
+        progress.says("the other two nodes hold %d entries; resuming after them".formatted(stored));
+        progress.says("restarting node %d with an empty directory".formatted(victim));
         Duration recovery = nodes.restart(victim).readyAfter();
 
         long restStarted = System.nanoTime();
@@ -114,7 +114,7 @@ final class DemoRun implements AutoCloseable {
 
     private Duration startNodes() throws IOException {
         long startedNanos = System.nanoTime();
-        progress.says("starting three nodes, a process each");
+        progress.says("starting three nodes, each in its own process");
         nodes.start();
         client =
                 WalrusClient.create(
@@ -128,7 +128,7 @@ final class DemoRun implements AutoCloseable {
                     "node %d is ready (pid %d, port %d)"
                             .formatted(id, nodes.node(id).pid(), nodes.node(id).clientPort()));
         }
-        progress.says("all requests go to node 1, whoever leads");
+        progress.says("all requests go to node 1, which forwards them to the leader");
         return since(startedNanos);
     }
 
@@ -165,7 +165,7 @@ final class DemoRun implements AutoCloseable {
         if (--failuresLeft == 0) {
             throw unknown;
         }
-        progress.says("a batch failed (" + unknown.getMessage() + "); looking where the log ends");
+        progress.says("a batch failed (" + unknown.getMessage() + "); checking where the log ends");
         int stored = storedEntries();
         requireNothingLost(written, stored);
         written = stored;
@@ -201,7 +201,8 @@ final class DemoRun implements AutoCloseable {
 
     private void requireMore() throws IOException {
         if (written == source.entries().size()) {
-            throw new IOException("the text ended before a node was killed; name a longer FILE");
+            throw new IOException(
+                    "the input ended before a node was killed; specify a longer FILE");
         }
     }
 
@@ -210,12 +211,12 @@ final class DemoRun implements AutoCloseable {
         List<Buffer> batch = nextBatch();
         Future<Place> underWay = client.appendBatch(TOPIC, batch);
         nodes.node(victim).kill();
-        progress.says("killed node %d (SIGKILL) with a batch under way".formatted(victim));
+        progress.says("killed node %d (SIGKILL) with a batch in flight".formatted(victim));
         try {
             acked(batch, await(underWay));
             return true;
         } catch (IOException unknown) {
-            progress.says("the batch has no answer: " + unknown.getMessage());
+            progress.says("the batch was not acknowledged: " + unknown.getMessage());
             return false;
         }
     }
@@ -224,12 +225,12 @@ final class DemoRun implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS_MAX);
         while (leader() == dead) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IOException("no other node has taken the topic over");
+                throw new IOException("no other node took over the topic");
             }
             pause();
         }
         Duration took = since(killedNanos);
-        progress.says("node %d leads after %d ms".formatted(leader(), took.toMillis()));
+        progress.says("node %d took over after %d ms".formatted(leader(), took.toMillis()));
         return took;
     }
 
@@ -256,7 +257,7 @@ final class DemoRun implements AutoCloseable {
     private static void requireNothingLost(int acked, int stored) throws IOException {
         if (stored < acked) {
             throw new IOException(
-                    "acknowledged entries were lost: %d were acked, %d are there"
+                    "acknowledged entries were lost: %d were acknowledged, but only %d are stored"
                             .formatted(acked, stored));
         }
     }
@@ -318,7 +319,7 @@ final class DemoRun implements AutoCloseable {
         } catch (java.util.concurrent.ExecutionException failed) {
             throw new IOException(failed.getCause().getMessage(), failed.getCause());
         } catch (java.util.concurrent.TimeoutException late) {
-            throw new IOException("no answer within " + ANSWER_SECONDS_MAX + " s", late);
+            throw new IOException("no response within " + ANSWER_SECONDS_MAX + " s", late);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);

@@ -62,7 +62,8 @@ final class NodeProcess implements AutoCloseable {
                     process, ports, Duration.ofNanos(System.nanoTime() - startedNanos));
         } catch (ExecutionException | TimeoutException notReady) {
             process.destroyForcibly();
-            throw new IOException("node " + id + " did not start; its log says: " + tailOf(log));
+            throw new IOException(
+                    "node " + id + " did not start; the last line of its log is: " + tailOf(log));
         } catch (InterruptedException interrupted) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
@@ -102,12 +103,12 @@ final class NodeProcess implements AutoCloseable {
         } catch (IOException killed) {
             // the pipe of a killed process ends in whatever way
         }
-        told.completeExceptionally(new IOException("the node ended before it was ready"));
+        told.completeExceptionally(new IOException("the node exited before it was ready"));
     }
 
     private static String tailOf(Path log) throws IOException {
         List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
-        return lines.isEmpty() ? "nothing" : lines.get(lines.size() - 1);
+        return lines.isEmpty() ? "(empty log)" : lines.get(lines.size() - 1);
     }
 
     int clientPort() {

@@ -62,7 +62,7 @@ public final class ClusterRecovery implements AutoCloseable {
 
     private static MetadataStartException notAMember(DataDirectory folders) {
         return new MetadataStartException(
-                "expected the metadata of a member in %s, found none. Give --data-dir the directory of a surviving node, with both log/ and metadata/"
+                "expected the metadata of a member in %s, found none. Set --data-dir to the directory of a surviving node, with both log/ and metadata/"
                         .formatted(folders.metadata()));
     }
 

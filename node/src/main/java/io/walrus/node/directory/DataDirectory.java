@@ -175,10 +175,11 @@ public final class DataDirectory {
                 stamp.map(by -> "the log of " + describe(by.clusterId(), by.nodeId(), by.storeId()))
                         .orElse("a log without a stamp");
         String keepLog =
-                "move %s away and start with --join HOST:RAFTPORT to join as a new store that keeps the entries"
+                "move %s elsewhere and start with --join HOST:RAFTPORT to join as a new store that keeps the entries"
                         .formatted(metadata);
         String startEmpty =
-                "start with an empty data directory and --join HOST:RAFTPORT to join as a new store";
+                "start with an empty data directory and --join HOST:RAFTPORT to join as a new"
+                        + " store";
         String text =
                 switch (verdict) {
                     case LOG_MISSING ->
@@ -191,10 +192,10 @@ public final class DataDirectory {
                             "%s is an older copy than %s, so it may lack entries. Restore both folders from the same backup, or %s"
                                     .formatted(log, metadata, keepLog);
                     case METADATA_OLDER ->
-                            "%s is an older copy than %s, so it may not know all entries. Restore both folders from the same backup, or %s"
+                            "%s is an older copy than %s, so it may not account for all entries. Restore both folders from the same backup, or %s"
                                     .formatted(metadata, log, keepLog);
                     case METADATA_MISSING ->
-                            "expected a member's metadata in %s, because %s holds entries (%s), but found none. A new cluster would delete these entries. Mount or restore the metadata; if most nodes are lost permanently, then run 'walrus node recover'. If the cluster is still running, %s. To found a new cluster, use an empty data directory"
+                            "expected a member's metadata in %s, because %s holds entries (%s), but found none. A new cluster would delete these entries. Mount or restore the metadata; if most nodes are lost permanently, then run 'walrus node recover'. If the cluster is still running, %s. To create a new cluster, use an empty data directory"
                                     .formatted(
                                             metadata,
                                             log,

@@ -57,7 +57,10 @@ final class DiskCheck {
                 today += age < DAY_MILLIS ? bytes : 0;
             }
         } catch (UncheckedIOException | NoSuchFileException changes) {
-            return Optional.of(Finding.note("disk", "a node is removing files here; look again"));
+            return Optional.of(
+                    Finding.note(
+                            "disk",
+                            "a node is deleting files in this directory; run the check again"));
         }
         return Optional.of(
                 growth(new DiskOutlook(Files.getFileStore(streams).getUsableSpace(), all, today)));
@@ -65,12 +68,12 @@ final class DiskCheck {
 
     static Finding growth(DiskOutlook outlook) {
         return outlook.sentence()
-                .map(sentence -> Finding.note("disk", "if nothing is removed, " + sentence))
+                .map(sentence -> Finding.note("disk", "if no data is removed, " + sentence))
                 .orElseGet(
                         () ->
                                 Finding.ok(
                                         "disk",
-                                        "%,d MiB written since yesterday: there is room for a month"
+                                        "%,d MiB written since yesterday; at this rate, there is enough space for at least a month"
                                                 .formatted(outlook.bytesADay() / MIB)));
     }
 
@@ -78,12 +81,17 @@ final class DiskCheck {
         String name = type.toLowerCase(Locale.ROOT);
         if (name.equals("tmpfs") || name.equals("ramfs")) {
             return Finding.hurts(
-                    "disk", type + " lives in memory: nothing survives a power cut; choose a disk");
+                    "disk",
+                    type
+                            + " is an in-memory file system, so data will not survive a power"
+                            + " failure; choose a directory on a disk");
         }
         if (name.startsWith("nfs") || name.startsWith("cifs") || name.startsWith("fuse")) {
             return Finding.note(
                     "disk",
-                    type + " is reached by a network or a program; its sync may promise less");
+                    type
+                            + " is a network or user-space file system; its fsync may give weaker"
+                            + " guarantees than a local disk");
         }
         return Finding.ok("disk", "file system " + type);
     }
@@ -91,10 +99,10 @@ final class DiskCheck {
     static Finding free(long mib) {
         String found = "%,d MiB free".formatted(mib);
         if (mib < FREE_MIB_MIN) {
-            return Finding.hurts("disk", found + "; a node wants 256 MiB to begin with");
+            return Finding.hurts("disk", found + "; a node needs at least 256 MiB to start with");
         }
         return mib < FREE_MIB_GOOD
-                ? Finding.note("disk", found + "; watch it")
+                ? Finding.note("disk", found + "; monitor the free space")
                 : Finding.ok("disk", found);
     }
 }

@@ -14,12 +14,14 @@ import picocli.CommandLine.Option;
 /** {@code walrus doctor}: is this machine fit for a node, and what may be expected of it? */
 @Command(
         name = "doctor",
-        description = "Look at this machine and its disk before a node runs here.",
+        description = "Check whether this machine and its disk are suitable for running a node.",
         sortOptions = false,
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Writes for some seconds below the data directory. Exits with 1 if something will hurt."
+            "Writes test data under the data directory for a few seconds. Each result is marked"
+                    + " 'ok', 'note' or, for a serious problem, 'hurts'. Exits with code 1 if there is"
+                    + " a serious problem."
         })
 public final class DoctorCommand implements Callable<Integer> {
 
@@ -30,35 +32,37 @@ public final class DoctorCommand implements Callable<Integer> {
             names = "--data-dir",
             paramLabel = "DIR",
             defaultValue = "data",
-            description = "Where a node would keep its data. Default ./data.")
+            description = "Data directory to check (default: ./data).")
     private Path dataDir;
 
     @Option(
             names = "--host",
             paramLabel = "HOST",
             defaultValue = "127.0.0.1",
-            description = "Where a node would listen. Default 127.0.0.1.")
+            description = "Address on which to check the ports (default: 127.0.0.1).")
     private String host;
 
     @Option(
             names = "--client-port",
             paramLabel = "PORT",
             defaultValue = "8080",
-            description = "Its port for clients. Default 8080; 0 checks none.")
+            description = "Client port to check; 0 skips the check (default: 8080).")
     private int clientPort;
 
     @Option(
             names = "--raft-port",
             paramLabel = "PORT",
             defaultValue = "6000",
-            description = "Its port for other nodes. Default 6000; 0 checks none.")
+            description = "Raft port to check; 0 skips the check (default: 6000).")
     private int raftPort;
 
     @Option(
             names = "--millis",
             paramLabel = "N",
             defaultValue = "1000",
-            description = "How long to measure with 1, 10 and 100 writers each. Default 1000.")
+            description =
+                    "Duration in milliseconds of each of the write tests, with 1, 10 and 100"
+                            + " writers (default: 1000).")
     private int millis;
 
     private final PrintStream out;
@@ -79,7 +83,9 @@ public final class DoctorCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (!isPort(clientPort) || !isPort(raftPort) || millis < 1 || millis > MILLIS_MAX) {
-            err.println("walrus doctor: a port is 0 to 65535, and --millis 1 to 60000; see --help");
+            err.println(
+                    "walrus doctor: ports must be between 0 and 65535, and --millis must be between"
+                            + " 1 and 60000; see --help");
             return 2;
         }
         Path existing = DiskCheck.existing(dataDir);
@@ -95,7 +101,13 @@ public final class DoctorCommand implements Callable<Integer> {
                 findings.stream()
                         .filter(finding -> finding.verdict() == Finding.Verdict.HURTS)
                         .count();
-        out.println(hurting == 0 ? "Nothing here will hurt." : hurting + " of these will hurt.");
+        out.println(
+                hurting == 0
+                        ? "No serious problems found."
+                        : hurting
+                                + (hurting == 1
+                                        ? " serious problem found."
+                                        : " serious problems found."));
         return hurting == 0 ? 0 : 1;
     }
 

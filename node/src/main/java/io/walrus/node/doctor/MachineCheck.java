@@ -37,27 +37,35 @@ final class MachineCheck {
     }
 
     static Finding memory(long heapMib, long machineMib) {
-        String found = "heap up to %,d MiB of the machine's %,d MiB".formatted(heapMib, machineMib);
+        String found =
+                "maximum heap is %,d MiB of the machine's %,d MiB".formatted(heapMib, machineMib);
         if (heapMib < HEAP_MIB_MIN) {
-            return Finding.hurts("memory", found + "; a node wants -Xmx128m or more");
+            return Finding.hurts("memory", found + "; a node needs -Xmx128m or more");
         }
         if (heapMib < HEAP_MIB_GOOD) {
-            return Finding.note("memory", found + "; enough for a few topics, -Xmx128m is better");
+            return Finding.note(
+                    "memory",
+                    found
+                            + "; this is enough for a few topics, but -Xmx128m or more is"
+                            + " recommended");
         }
         return Finding.ok("memory", found);
     }
 
     static Finding openFiles(long max) {
         if (max == Long.MAX_VALUE) {
-            return Finding.ok("files", "no limit of open files that Java knows of");
+            return Finding.ok("files", "Java reports no limit on open files");
         }
-        String found = "up to %,d open at once".formatted(max);
+        String found = "the limit is %,d open files".formatted(max);
         if (max < FILES_MIN) {
-            return Finding.hurts("files", found + "; raise it: ulimit -n 65536");
+            return Finding.hurts("files", found + "; raise it with 'ulimit -n 65536'");
         }
         if (max < FILES_GOOD) {
             return Finding.note(
-                    "files", found + "; enough for some hundred topics, else: ulimit -n 65536");
+                    "files",
+                    found
+                            + "; this is enough for a few hundred topics. For more, run 'ulimit -n"
+                            + " 65536'");
         }
         return Finding.ok("files", found);
     }

@@ -20,7 +20,7 @@ final class PortCheck {
         } catch (IOException taken) {
             return Finding.hurts(
                     "ports",
-                    "%s cannot be used: %s; stop what listens there, or choose another --%s-port"
+                    "%s cannot be used: %s; stop the process that uses it, or choose another --%s-port"
                             .formatted(place, taken.getMessage(), purpose));
         }
     }

@@ -19,12 +19,14 @@ final class StorageCheck {
                         reason ->
                                 Finding.note(
                                         "storage",
-                                        "mapped (the default) and channel work, io-uring does not: "
+                                        "mapped (the default) and channel are available, but"
+                                                + " io-uring is not: "
                                                 + reason))
                 .orElseGet(
                         () ->
                                 Finding.ok(
                                         "storage",
-                                        "mapped (the default), channel and io-uring work"));
+                                        "mapped (the default), channel and io-uring are"
+                                                + " available"));
     }
 }

@@ -28,7 +28,7 @@ final class SyncCheck {
             return List.of(
                     Finding.hurts(
                             "sync",
-                            "cannot write below %s: %s; choose another --data-dir"
+                            "cannot write to %s: %s; choose another --data-dir"
                                     .formatted(existing, refused.getMessage())));
         }
         return inWords(rates);
@@ -42,7 +42,7 @@ final class SyncCheck {
 
     private static Finding inWords(int writers, long rate) {
         String found =
-                "%s: about %,d durable appends of 1 KiB a second together, %s ms each"
+                "%s: about %,d durable appends of 1 KiB per second in total, %s ms each"
                         .formatted(
                                 writers == 1 ? "1 writer" : writers + " writers",
                                 rate,
@@ -50,11 +50,16 @@ final class SyncCheck {
         if (writers == 1 && rate < SLOW_PER_SECOND) {
             return Finding.hurts(
                     "sync",
-                    found + "; this disk syncs slowly: more writers at once, or --fsync 200");
+                    found
+                            + "; this disk syncs slowly, so use more concurrent writers, or --fsync"
+                            + " 200 to sync in the background");
         }
         if (writers == 1 && rate > TOO_FAST_PER_SECOND) {
             return Finding.note(
-                    "sync", found + "; faster than disks are: does this one sync at all?");
+                    "sync",
+                    found
+                            + "; this is suspiciously fast, so check that the disk does not ignore"
+                            + " fsync");
         }
         return Finding.ok("sync", found);
     }

@@ -21,9 +21,10 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Real nodes in the test's own process, on free ports and a temporary directory that is removed.
+ * A JUnit 5 extension that runs real nodes in the test process. The nodes use free ports and a
+ * temporary directory, which is deleted afterwards.
  *
- * <p>One node with default options, for a class or for a single test:
+ * <p>To run one node with the default options, annotate a test class or a test method:
  *
  * <pre>{@code
  * @ExtendWith(WalrusExtension.class)
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * }</pre>
  *
- * <p>Several nodes, or other options:
+ * <p>To run several nodes or change their options, register the extension in a field:
  *
  * <pre>{@code
  * @RegisterExtension static final WalrusExtension WALRUS = WalrusExtension.nodes(3);
@@ -42,11 +43,13 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * void ordersAreKept(WalrusClient client) { … }
  * }</pre>
  *
- * <p>As a static field, or named at the class, one cluster serves all tests of the class and of the
- * classes nested in it; as an instance field, or named at a test, each test has its own. A test may
- * ask for a parameter of this type too, which leads to addresses and nodes. Durability is that of a
- * node, {@code each}, unless the options say otherwise. A cluster that does not start fails the
- * test with the reason. Not for tests that run in parallel on one instance field.
+ * <p>With a static field or an annotation on the class, all tests of the class and of its nested
+ * classes share one cluster. With an instance field or an annotation on a method, each test gets
+ * its own cluster. Tests that run in parallel must not share an instance field.
+ *
+ * <p>A test can also declare a parameter of type {@code WalrusExtension} to access the nodes and
+ * their addresses. The nodes use the default fsync policy, {@code each}, unless you change it. If
+ * the cluster does not start, the test fails with the cause.
  */
 public final class WalrusExtension
         implements BeforeAllCallback,
@@ -68,7 +71,10 @@ public final class WalrusExtension
     private Path dir;
     private LocalCluster cluster;
 
-    /** One node with default options, for {@code @ExtendWith}. */
+    /**
+     * Creates an extension that runs one node with the default options. {@code @ExtendWith} uses
+     * this constructor.
+     */
     public WalrusExtension() {
         this(1, draft -> {});
     }
@@ -78,35 +84,42 @@ public final class WalrusExtension
         this.change = change;
     }
 
-    /** So many nodes with default options; one is enough unless the test is about several. */
+    /**
+     * Returns an extension that runs the given number of nodes with the default options. One node
+     * is enough for most tests.
+     */
     public static WalrusExtension nodes(int size) {
         return new WalrusExtension(size, draft -> {});
     }
 
-    /** The same with other options: {@code with(draft -> draft.segmentEntriesMax = 10)}. */
+    /**
+     * Returns a copy of this extension that also applies the given changes to the options of every
+     * node, for example {@code with(draft -> draft.segmentEntriesMax = 10)}.
+     */
     public WalrusExtension with(Consumer<NodeOptions.Draft> further) {
         return new WalrusExtension(size, change.andThen(further));
     }
 
-    /** A client of the first node, without a connection; it ends with the cluster. */
+    /** Returns an in-process client of node 1. It is closed when the cluster stops. */
     public WalrusClient client() {
         return node(1).client();
     }
 
-    /** A node by its id, from 1. */
+    /** Returns the node with the given id. Ids start at 1. */
     public WalrusNode node(int id) {
         if (id < 1 || id > size) {
-            throw new IllegalArgumentException("expected a node from 1 to " + size + ", got " + id);
+            throw new IllegalArgumentException(
+                    "the node id must be between 1 and " + size + ", got " + id);
         }
         return running().nodes().get(id - 1);
     }
 
-    /** Where clients connect to, as {@code host:port,host:port}. */
+    /** Returns the nodes' client addresses in the form {@code host:port,host:port}. */
     public String addresses() {
         return running().addresses();
     }
 
-    /** The Vert.x that the nodes run on, for the test's own use too. */
+    /** Returns the Vert.x instance that the nodes run on. Tests may use it too. */
     public Vertx vertx() {
         running();
         return vertx;
@@ -115,8 +128,8 @@ public final class WalrusExtension
     private LocalCluster running() {
         if (cluster == null) {
             throw new IllegalStateException(
-                    "expected to be asked during a test, the cluster is not there yet or any more;"
-                            + " is the field annotated with @RegisterExtension?");
+                    "the cluster is not running; use the extension only during a test, and check"
+                            + " that its field is annotated with @RegisterExtension");
         }
         return cluster;
     }

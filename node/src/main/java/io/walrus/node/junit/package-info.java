@@ -1,8 +1,8 @@
 /**
- * A JUnit 5 extension that runs a cluster for the tests of an application.
+ * A JUnit 5 extension that runs a Walrus cluster for an application's tests.
  *
- * <p>{@link io.walrus.node.junit.WalrusExtension} runs nodes in the process of the tests through
- * the public API of {@code io.walrus.node}, and blocks JUnit's threads until they have started. No
- * other package depends on JUnit, which the application brings with its tests.
+ * <p>{@link io.walrus.node.junit.WalrusExtension} runs the nodes in the test process, using the
+ * public API of {@code io.walrus.node}, and blocks JUnit's thread until they have started. No other
+ * package depends on JUnit, so the application must provide it as a test dependency.
  */
 package io.walrus.node.junit;

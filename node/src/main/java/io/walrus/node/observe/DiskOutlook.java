@@ -39,7 +39,7 @@ public record DiskOutlook(long freeBytes, long logBytes, long bytesADay) {
         return untilFull()
                 .map(
                         left ->
-                                "the disk will be full in %s at today's rate, %s a day; 'walrus cluster retention --keep-age %s' keeps what fits (--dry-run says first what goes)"
+                                "the disk will be full in %s at the current rate of %s a day; 'walrus cluster retention --keep-age %s' keeps only as much as fits (add --dry-run to see what it would remove)"
                                         .formatted(
                                                 inWords(left),
                                                 ByteSize.text(bytesADay),

@@ -60,7 +60,7 @@ public final class EventLog {
                     "raft",
                     node == 0
                             ? "no metadata leader is known"
-                            : "node " + node + " leads the metadata");
+                            : "node " + node + " is the metadata leader");
         }
         leader = node;
     }

@@ -188,7 +188,7 @@ public final class HttpReports {
         try {
             return JSON.writeValueAsString(json);
         } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("a tree of JSON nodes is always printable", impossible);
+            throw new IllegalStateException("cannot serialize the report as JSON", impossible);
         }
     }
 }

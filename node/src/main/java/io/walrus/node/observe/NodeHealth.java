@@ -21,17 +21,18 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
         var problems = new ArrayList<String>();
         if (node.log().failed()) {
             problems.add(
-                    "the log has failed: a sync did not succeed, nothing is acknowledged any more; "
-                            + "look at the disk and restart the node");
+                    "the log has failed because a sync did not succeed, so writes are no longer"
+                            + " acknowledged; check the disk and restart the node");
         }
         if (!node.isServing()) {
-            problems.add("the node is starting or stopping and does not serve yet");
+            problems.add("the node is starting or stopping and is not serving requests");
         } else if (node.raft().leader() == 0) {
             problems.add(
-                    "no metadata leader is known: start the missing nodes, or look at the network");
+                    "no metadata leader is known; start the missing nodes or check the network");
         } else if (node.leaseNanosLeft() <= 0) {
             problems.add(
-                    "this node has no lease and may not write: the metadata leader does not hear it");
+                    "this node has no lease and cannot write, because its heartbeats do not reach"
+                            + " the metadata leader");
         }
         return new NodeHealth(problems.isEmpty(), problems, sentence(node, problems));
     }
@@ -50,11 +51,11 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
                         live >= all
                                 ? all == 1
                                         ? "it is a cluster of one"
-                                        : "all " + all + " nodes are there"
+                                        : "all " + all + " nodes are up"
                                 : (all - live)
                                         + " of "
                                         + all
-                                        + (all - live == 1 ? " nodes is away" : " nodes are away"),
+                                        + (all - live == 1 ? " nodes is down" : " nodes are down"),
                         topics,
                         topics == 1 ? "topic" : "topics",
                         replicas(node.replicaCounts())

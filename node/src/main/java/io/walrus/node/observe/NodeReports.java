@@ -192,7 +192,7 @@ public final class NodeReports {
         try {
             return JSON.writeValueAsString(json);
         } catch (com.fasterxml.jackson.core.JsonProcessingException impossible) {
-            throw new IllegalStateException("a tree of JSON nodes is always printable", impossible);
+            throw new IllegalStateException("cannot serialize the report as JSON", impossible);
         }
     }
 }

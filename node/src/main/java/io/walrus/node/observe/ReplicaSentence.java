@@ -61,8 +61,8 @@ public final class ReplicaSentence {
         return view.replicationFactor() > 1 || view.nodes().size() < 2 || wasDecided
                 ? Optional.empty()
                 : Optional.of(
-                        "Each segment is on one node only, and lost with its disk:"
-                                + " 'walrus cluster replicas 3' keeps it on three,"
-                                + " 'walrus cluster replicas 1' confirms one.");
+                        "Each segment is stored on only one node and is lost if that node's disk"
+                                + " fails. Run 'walrus cluster replicas 3' to keep three copies, or"
+                                + " 'walrus cluster replicas 1' to confirm that one is enough.");
     }
 }

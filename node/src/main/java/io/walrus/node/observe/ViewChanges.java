@@ -30,7 +30,7 @@ final class ViewChanges {
                         "topic",
                         topic.name(),
                         1,
-                        "topic created, node %d leads it"
+                        "topic created with node %d as its leader"
                                 .formatted(topic.segments().get(0).leaderNode()));
                 segments(Optional.empty(), topic, sink);
             } else {
@@ -55,9 +55,9 @@ final class ViewChanges {
                         "joined",
                         "",
                         0,
-                        "node %d came back with another data directory".formatted(node.id()));
+                        "node %d rejoined with a different data directory".formatted(node.id()));
             } else if (old.boot() != node.boot()) {
-                sink.happened("restarted", "", 0, "node %d was started again".formatted(node.id()));
+                sink.happened("restarted", "", 0, "node %d restarted".formatted(node.id()));
             }
         }
         for (NodeMetadata node : before.nodes().values()) {
@@ -74,7 +74,7 @@ final class ViewChanges {
                     "retention",
                     topic.name(),
                     0,
-                    "retention removed %s; the topic begins at segment %d"
+                    "retention removed %s; the topic now starts at segment %d"
                             .formatted(
                                     first - old.firstSegment().number() == 1
                                             ? "segment " + (first - 1)
@@ -104,7 +104,7 @@ final class ViewChanges {
                 topic.segment(segment.number() + 1)
                         .map(
                                 s ->
-                                        "segment %d is open at node %d"
+                                        "segment %d is open on node %d"
                                                 .formatted(s.number(), s.leaderNode()))
                         .orElse("no next segment yet");
         if (segment.state() == SegmentState.SEALING) {
@@ -112,14 +112,14 @@ final class ViewChanges {
                     "failover",
                     topic.name(),
                     opened,
-                    "node %d was silent, segment %d was taken from it; %s"
+                    "node %d stopped responding and lost the leadership of segment %d; %s"
                             .formatted(segment.leaderNode(), segment.number(), next));
         } else if (was == SegmentState.SEALING) {
             sink.happened(
                     "sealed",
                     topic.name(),
                     0,
-                    "node %d told the count of segment %d: %d"
+                    "node %d reported the entry count of segment %d: %d"
                             .formatted(
                                     segment.leaderNode(),
                                     segment.number(),

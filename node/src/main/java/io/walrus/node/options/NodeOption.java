@@ -230,7 +230,7 @@ public enum NodeOption {
                             5_000L,
                             "Maximum time that a request waits for a leader or for a metadata"
                                     + " change to commit")
-                    .range("RPC time-out", 1, Long.MAX_VALUE, "1 ms or more")
+                    .range("RPC timeout", 1, Long.MAX_VALUE, "1 ms or more")
                     .variable("WALRUS_RPC_TIMEOUT_MS")),
     FRAME_BYTES_MAX(
             row(

@@ -60,7 +60,7 @@ public final class OptionValues {
             // refused below, together with numbers that are too small
         }
         throw new IllegalArgumentException(
-                "environment variable %s: expected a number of %d or more, got '%s'"
+                "environment variable %s must be a number that is at least %d, got '%s'"
                         .formatted(option.variable(), option.min(), text));
     }
 
@@ -83,7 +83,7 @@ public final class OptionValues {
             JSON.updateValue(draft, byKey);
         } catch (JsonMappingException otherType) {
             throw new IllegalStateException(
-                    "expected values of the options' types, got " + byKey.keySet(), otherType);
+                    "an option value has the wrong type, among " + byKey.keySet(), otherType);
         }
     }
 }

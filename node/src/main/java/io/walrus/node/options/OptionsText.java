@@ -55,7 +55,7 @@ public final class OptionsText {
             throw new IllegalArgumentException(
                     source + ", " + JsonText.explain(unreadable), unreadable);
         } catch (IOException impossible) {
-            throw new IllegalStateException("a text is always readable", impossible);
+            throw new IllegalStateException("cannot read the JSON text", impossible);
         }
         lines.keySet().forEach(this::check);
     }
@@ -99,7 +99,7 @@ public final class OptionsText {
             String question = NearNames.question(name, OPTIONS.keySet());
             throw refused(
                     name,
-                    "no option is named '%s'; %s'walrus node --print-config' shows those there are"
+                    "unknown option '%s'; %s'walrus node --print-config' lists all options"
                             .formatted(name, question.isEmpty() ? "" : question + " "));
         }
         JsonNode value = tree.get(name);
@@ -110,7 +110,7 @@ public final class OptionsText {
         if (hasNull) {
             throw refused(
                     name,
-                    "expected a value for '%s', got null; leave it out for its default"
+                    "expected a value for '%s', got null; omit the option to use its default"
                             .formatted(name));
         }
         NodeOption option = OPTIONS.get(name);
@@ -118,7 +118,7 @@ public final class OptionsText {
                 && value.asText().chars().anyMatch(Character::isISOControl)) {
             throw refused(
                     name,
-                    "'%s' has a tab or a line end in it; a backslash in a path is written twice (\\\\), and / does as well"
+                    "'%s' contains a tab or a line break; in a path, write each backslash twice (\\\\) or use / instead"
                             .formatted(name));
         }
         boolean isCut = value.isFloatingPointNumber() && value.doubleValue() % 1 != 0;
@@ -139,13 +139,13 @@ public final class OptionsText {
         } catch (JsonProcessingException otherType) {
             return false;
         } catch (IOException impossible) {
-            throw new IllegalStateException("a tree is always readable", impossible);
+            throw new IllegalStateException("cannot read the JSON tree", impossible);
         }
     }
 
     private static String expected(NodeOption option) {
         Object byDefault = option.byDefault();
-        String kind = "a text in \"double quotes\"";
+        String kind = "a string in \"double quotes\"";
         if (byDefault instanceof Integer) {
             kind = "a whole number up to " + Integer.MAX_VALUE;
         } else if (byDefault instanceof Long) {
@@ -153,16 +153,18 @@ public final class OptionsText {
         } else if (byDefault instanceof Boolean) {
             kind = "true or false";
         } else if (byDefault instanceof List) {
-            kind = "a list of texts, such as [\"10.0.0.1:6000\"],";
+            kind = "a list of strings, such as [\"10.0.0.1:6000\"],";
         }
-        return "expected %s for '%s', got something else".formatted(kind, option.key());
+        return "expected %s for '%s', got a value of the wrong type or size"
+                .formatted(kind, option.key());
     }
 
     private static void read(JsonNode object, Object draft) {
         try {
             JSON.readerForUpdating(draft).readValue(object);
         } catch (IOException impossible) {
-            throw new IllegalStateException("the types have been checked", impossible);
+            throw new IllegalStateException(
+                    "cannot convert the options, although their types are valid", impossible);
         }
     }
 

@@ -68,7 +68,7 @@ public record TlsFiles(Path certificate, Path key, Optional<Path> authority) {
                 && !keyText.contains("-----BEGIN RSA PRIVATE KEY-----")
                 && !keyText.contains("-----BEGIN EC PRIVATE KEY-----")) {
             throw new IOException(
-                    key + ": expected a private key in PEM that is not encrypted, found none");
+                    key + ": expected an unencrypted private key in PEM format, found none");
         }
         return new PemKeyCertOptions()
                 .setCertValue(Buffer.buffer(TextFile.readBytes(certificate)))
@@ -84,11 +84,13 @@ public record TlsFiles(Path certificate, Path key, Optional<Path> authority) {
         try {
             var in = new ByteArrayInputStream(TextFile.readBytes(file));
             if (CertificateFactory.getInstance("X.509").generateCertificates(in).isEmpty()) {
-                throw new IOException(file + ": expected certificates in PEM, found none");
+                throw new IOException(file + ": expected certificates in PEM format, found none");
             }
         } catch (CertificateException unreadable) {
             throw new IOException(
-                    file + ": expected certificates in PEM, found: " + unreadable.getMessage(),
+                    file
+                            + ": expected certificates in PEM format, but cannot parse the file: "
+                            + unreadable.getMessage(),
                     unreadable);
         }
     }

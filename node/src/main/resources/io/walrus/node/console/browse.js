@@ -10,7 +10,7 @@ function decode(base64) {
 const asText = data => new TextDecoder().decode(data).replace(/[\u0000-\u0008\u000b-\u001f\u007f\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
 
 function asJson(data) {
-  try { return JSON.stringify(JSON.parse(new TextDecoder('utf-8', {fatal: true}).decode(data)), null, 2); } catch { return `no JSON: ${asText(data)}`; }
+  try { return JSON.stringify(JSON.parse(new TextDecoder('utf-8', {fatal: true}).decode(data)), null, 2); } catch { return `Not valid JSON: ${asText(data)}`; }
 }
 
 function asHex(data) {
@@ -49,12 +49,12 @@ export class Browser {
     const chosen = select.value;
     select.replaceChildren(...names.map(name => el('option', {value: name}, name)));
     if (names.includes(chosen)) select.value = chosen;
-    if (names.length === 0) byId('browse-result').replaceChildren(empty('No topic yet. Create one and put something into it:', "walrus topic create events; walrus put events 'hello'"));
+    if (names.length === 0) byId('browse-result').replaceChildren(empty('No topics yet. Create one and append an entry:', "walrus topic create events; walrus put events 'hello'"));
     else if (!this.isOpen) this.invite();
   }
 
   invite() {
-    byId('browse-result').replaceChildren(empty('Choose a place and read, or choose a cell of the map. No cursor moves.'));
+    byId('browse-result').replaceChildren(empty('Enter a segment and an offset, or select a segment in the map. Reading here does not move any cursor.'));
   }
 
   /** Opens for somebody who comes from elsewhere on the page, and goes back there when it is closed. */
@@ -102,7 +102,7 @@ export class Browser {
       if (!response.ok) byId('browse-result').replaceChildren(empty(answer.error));
     } catch {
       this.page = null;
-      byId('browse-result').replaceChildren(empty('The node did not answer.'));
+      byId('browse-result').replaceChildren(empty('The node did not respond.'));
     }
     this.draw();
   }
@@ -115,7 +115,7 @@ export class Browser {
     this.next = page.next;
     if (page.entries.length === 0) {
       byId('browse-result').replaceChildren(empty(page.next.segment > Number(byId('browse-segment').value)
-        ? `This segment has no more; "Next" goes on in segment ${page.next.segment}.` : 'Nothing is there yet.'));
+        ? `No more entries in this segment. Select "Next" to continue with segment ${page.next.segment}.` : 'No entries at this offset yet.'));
       return;
     }
     const form = FORMS[byId('browse-form-of').value];

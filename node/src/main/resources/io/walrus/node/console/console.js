@@ -49,7 +49,7 @@ async function start() {
     if (asked.has('event')) map.goTo(Number(asked.get('event')));
     if (asked.has('topic')) browser.open(asked.get('topic'), asked.get('segment') ?? 1, asked.get('offset') ?? 0);
   } catch {
-    tables.say('bad', 'The node does not answer; this page tries again by itself.');
+    tables.say('bad', 'The node is not responding. This page will reconnect automatically.');
   }
   if (!asked.has('still')) follow();
 }
@@ -57,7 +57,7 @@ async function start() {
 function follow() {
   const feed = new EventSource('/api/v1/live');
   feed.addEventListener('message', message => show(JSON.parse(message.data)));
-  feed.addEventListener('error', () => tables.say('bad', 'The node does not answer; this page tries again by itself and shows what it saw last.'));
+  feed.addEventListener('error', () => tables.say('bad', 'The node is not responding. This page shows the last known state and will reconnect automatically.'));
 }
 
 listenForHelp();

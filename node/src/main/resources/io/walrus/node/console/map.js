@@ -54,17 +54,17 @@ export class SegmentMap {
 
   draw() {
     const at = Number(byId('when').value);
-    byId('when-text').textContent = this.steps.length === 0 ? 'now (nothing has rotated yet)'
+    byId('when-text').textContent = this.steps.length === 0 ? 'now (no rollovers yet)'
       : this.isNow ? 'now' : at === 0 ? 'before the first event' : `${clock(this.steps[at - 1].millis)}, event ${at} of ${this.steps.length}`;
     this.legend();
     if (this.topics.length === 0) {
-      fill(byId('rows'), empty('No topic yet. Create one:', 'walrus topic create events'));
+      fill(byId('rows'), empty('No topics yet. Create one:', 'walrus topic create events'));
       return;
     }
     const active = document.activeElement?.dataset?.key;
     const rows = this.topics.map(topic => this.row(topic, at)).filter(row => row);
     if (this.topicCount > this.topics.length) {
-      rows.push(empty(`${count(this.topicCount - this.topics.length)} more topics are in /api/v1/topics`));
+      rows.push(empty(`${count(this.topicCount - this.topics.length)} more topics are listed at /api/v1/topics`));
     }
     // The one stop for Tab is set before the rows are compared with what stands there: a map that says the same stays as it is.
     const cells = rows.flatMap(row => [...row.querySelectorAll('button.cell')]);
@@ -80,10 +80,10 @@ export class SegmentMap {
     if (shown.length === 0 && size !== Infinity) return null;
     const first = topic.segments[0].number;
     const cells = shown.map((segment, i) => this.cell(topic, segment, !this.isNow && i === shown.length - 1));
-    if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} before`));
+    if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} earlier`));
     const about = `${count(topic.segmentCount)} segment${topic.segmentCount === 1 ? '' : 's'}, ${count(topic.sealedEntries)} sealed ${entries(topic.sealedEntries)}`;
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
-    const where = holders.length > 0 ? `on ${nodes(holders)}` : 'on no node';
+    const where = holders.length > 0 ? `on ${nodes(holders)}` : 'not on any node';
     return el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, el('small', {}, about), el('small', {}, where), el('small', {}, `keeps ${topic.retention}`)), el('div', {className: 'cells'}, ...cells));
   }
 
@@ -91,14 +91,14 @@ export class SegmentMap {
     const state = wasOpen ? 'open' : segment.state;
     const says = `${topic.name}, segment ${segment.number}: node ${segment.leader}, ${state}`
       + (segment.entries === undefined || wasOpen ? '' : `, ${count(segment.entries)} ${entries(segment.entries)}`) + `, epoch ${segment.epoch}`
-      + (segment.replicas.length > 0 ? `, on ${nodes(segment.replicas)}` : ', on no node')
+      + (segment.replicas.length > 0 ? `, on ${nodes(segment.replicas)}` : ', not on any node')
       + (segment.missingReplicas > 0 ? `, ${segment.missingReplicas} replica${segment.missingReplicas === 1 ? '' : 's'} missing` : '');
     return el('button', {type: 'button', className: 'cell', tabIndex: -1, 'data-state': state, 'data-missing': String(segment.missingReplicas), 'data-leader': colour(segment.leader),
       'data-key': `${topic.name} ${segment.number}`, 'data-says': says, 'aria-label': says}, String(segment.leader));
   }
 
   legend() {
-    fill(byId('legend'), ...this.nodes.map(node => el('li', {}, el('i', {className: 'cell', 'data-leader': colour(node.id)}), `node ${node.id}${node.live || !this.leader ? '' : node.draining ? ' (draining)' : ' (away)'}`)),
+    fill(byId('legend'), ...this.nodes.map(node => el('li', {}, el('i', {className: 'cell', 'data-leader': colour(node.id)}), `node ${node.id}${node.live || !this.leader ? '' : node.draining ? ' (draining)' : ' (down)'}`)),
       el('li', {}, 'dashed: open'), el('li', {}, 'striped: count unknown'), el('li', {}, 'black corner: a replica is missing'));
   }
 

@@ -7,11 +7,11 @@ export function tiles(picture) {
   const beat = picture.beat ?? {};
   const node = picture.node;
   const shown = [
-    [count(beat.entries), 'entries/s here'],
-    [`${bytes(beat.bytes)}/s`, 'payload here'],
+    [count(beat.entries), 'entries/s'],
+    [`${bytes(beat.bytes)}/s`, 'throughput'],
     [micros(beat.appendP99), 'append p99'],
     [micros(beat.syncP99), 'sync p99'],
-    [node.leaseMillisLeft > 0 ? `${(node.leaseMillisLeft / 1000).toFixed(1)} s` : 'none', 'lease left'],
+    [node.leaseMillisLeft > 0 ? `${(node.leaseMillisLeft / 1000).toFixed(1)} s` : 'none', 'lease remaining'],
     [bytes(node.disk.freeBytes), 'disk free'],
     [count(node.connections), 'connections'],
   ];
@@ -41,28 +41,28 @@ export function say(state, sentence) {
 export function cursors(list) {
   const sorted = [...list].sort((a, b) => b.lag - a.lag || a.topic.localeCompare(b.topic) || a.cursor.localeCompare(b.cursor));
   fill(byId('cursors'), sorted.length === 0
-    ? empty('This node leads no topic, so no cursor is told here. Its leader\'s console shows them.')
+    ? empty('This node does not lead any topics. To see a topic\'s cursors, open the console of its leader.')
     : table(['topic', 'cursor', 'next place', 'lag'], sorted.map(one => [one.topic, one.cursor, `${one.segment}:${one.offset}`, count(one.lag)]), [3]));
 }
 
 export function groups(list) {
   const sorted = [...list].sort((a, b) => b.waiting - a.waiting || a.topic.localeCompare(b.topic) || a.group.localeCompare(b.group));
   fill(byId('groups'), sorted.length === 0
-    ? empty('No group has its coordinator here. "walrus group list TOPIC" shows those of a topic.')
-    : table(['topic', 'group', 'waiting', 'taken', 'overdue', 'delivered again', 'dead letters', 'missed', 'oldest', 'order'], sorted.map(one => [
+    ? empty('This node does not coordinate any groups. Run "walrus group list TOPIC" to list the groups of a topic.')
+    : table(['topic', 'group', 'waiting', 'in flight', 'overdue', 'redelivered', 'dead letters', 'missed', 'oldest', 'order'], sorted.map(one => [
       one.topic, one.group, ...[one.waiting, one.taken, one.overdue, one.redelivered, one.deadLetters, one.missed].map(count), `${count(Math.round(one.oldestMillis / 1000))} s`, one.byKey ? 'by key' : '']), [2, 3, 4, 5, 6, 7, 8]));
 }
 
 export function cluster(cluster) {
   fill(byId('nodes'), cluster.nodes.length === 0
     ? empty('This node is not a member of a cluster yet.')
-    : table(['node', 'state', 'clients', 'leads', 'Raft index'], cluster.nodes.map(node => [
-      String(node.id) + (node.id === cluster.raft.leader ? ' ★' : ''), cluster.raft.leader === 0 ? 'not known' : node.live ? 'live' : node.draining ? 'draining' : 'away', node.clientAddress, count(node.segmentsLed), count(node.replicatedIndex)]), [3, 4]));
+    : table(['node', 'state', 'client address', 'segments led', 'Raft index'], cluster.nodes.map(node => [
+      String(node.id) + (node.id === cluster.raft.leader ? ' ★' : ''), cluster.raft.leader === 0 ? 'unknown' : node.live ? 'live' : node.draining ? 'draining' : 'down', node.clientAddress, count(node.segmentsLed), count(node.replicatedIndex)]), [3, 4]));
   const raft = cluster.raft;
   fill(byId('raft'), ...[
-    ['metadata leader ★', raft.leader ? `node ${raft.leader}` : 'none is known'],
+    ['metadata leader ★', raft.leader ? `node ${raft.leader}` : 'unknown'],
     ['term', count(raft.term)],
-    ['log, applied', `${count(raft.lastIndex)}, ${count(raft.appliedIndex)}`],
+    ['last index, applied index', `${count(raft.lastIndex)}, ${count(raft.appliedIndex)}`],
     ['this node', raft.role],
   ].flatMap(([name, value]) => [el('dt', {}, name), el('dd', {}, value)]));
 }
@@ -70,15 +70,15 @@ export function cluster(cluster) {
 export function disk(node) {
   const used = node.disk.totalBytes - node.disk.freeBytes;
   fill(byId('disk'),
-    el('p', {className: 'note'}, `${bytes(node.disk.freeBytes)} of ${bytes(node.disk.totalBytes)} are free; the log has ${bytes(node.log.bytesOnDisk)} in ${count(node.log.streams)} streams.`),
-    el('progress', {max: node.disk.totalBytes, value: used, 'aria-label': 'used part of the disk'}),
+    el('p', {className: 'note'}, `${bytes(node.disk.freeBytes)} of ${bytes(node.disk.totalBytes)} is free. The log uses ${bytes(node.log.bytesOnDisk)} in ${count(node.log.streams)} streams.`),
+    el('progress', {max: node.disk.totalBytes, value: used, 'aria-label': 'Disk usage'}),
     ...(node.disk.forecast ? [el('p', {className: 'note'}, `Note: ${node.disk.forecast}.`)] : []),
     el('dl', {}, el('dt', {}, 'data'), el('dd', {}, node.dataDir), el('dt', {}, 'fsync'), el('dd', {}, node.fsync),
-      el('dt', {}, 'syncs'), el('dd', {}, `${count(node.log.syncs)}${node.log.failed ? ', one FAILED: restart this node' : ''}`),
+      el('dt', {}, 'syncs'), el('dd', {}, `${count(node.log.syncs)}${node.log.failed ? ' (a sync FAILED; check the disk and restart this node)' : ''}`),
       el('dt', {}, 'last start'), el('dd', {}, `${dayAndClock(node.startedMillis)}; ${node.recovery.summary}`)));
 }
 
 export function events(list) {
-  fill(byId('events'), list.length === 0 ? empty('Nothing has happened yet.')
-    : table(['time', 'event', 'topic', 'what'], list.slice(-EVENTS_SHOWN).reverse().map(event => [clock(event.millis), event.kind, event.topic, event.what])));
+  fill(byId('events'), list.length === 0 ? empty('No events yet.')
+    : table(['time', 'event', 'topic', 'details'], list.slice(-EVENTS_SHOWN).reverse().map(event => [clock(event.millis), event.kind, event.topic, event.what])));
 }

@@ -84,7 +84,7 @@ class AccessRulesTest {
         gate.introduce(SHOP.token());
         String message =
                 ((Reply.Err) gate.refusal(new Command.Delete("orders")).orElseThrow()).message();
-        assertThat(message).contains("'shop' may not do DELETE on topic orders");
+        assertThat(message).contains("'shop' is not allowed to run DELETE on topic orders");
         assertThat(message).doesNotContain(SHOP.token());
         assertThat(SHOP.entry()).doesNotContain(SHOP.token());
     }
@@ -95,8 +95,8 @@ class AccessRulesTest {
             textBlock =
                     """
                     {                                        | expected JSON
-                    []                                       | an array 'tokens'
-                    {"tokens": 3}                            | an array 'tokens'
+                    []                                       | a 'tokens' array
+                    {"tokens": 3}                            | a 'tokens' array
                     {"tokens": [{}]}                         | a name for each token
                     {"tokens": [{"name": "a"}]}              | 64 hexadecimal digits
                     {"tokens": [{"name": "a", "raed": []}]}  | found [raed]

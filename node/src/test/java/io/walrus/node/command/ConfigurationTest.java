@@ -56,7 +56,7 @@ class ConfigurationTest {
             quoteCharacter = '`',
             textBlock =
                     """
-                    "clientport": 1            | no option is named 'clientport'; did you mean 'clientPort'?
+                    "clientport": 1            | unknown option 'clientport'; did you mean 'clientPort'?
                     "client-port": 1           | did you mean 'clientPort'?
                     "tokens": "x"              | did you mean 'tokensFile'?
                     clientPort: 1              | column 1: expected a key in "double quotes"
@@ -65,16 +65,16 @@ class ConfigurationTest {
                     "clientPort": NaN          | expected a value
                     "clientPort": 1 "nodeId":2 | expected a comma before this element
                     "dataDir": "C:\\walrus"    | a backslash in a string must be doubled
-                    "dataDir": "C:\\temp"      | 'dataDir' has a tab or a line end in it; a backslash in a path is written twice
+                    "dataDir": "C:\\temp"      | 'dataDir' contains a tab or a line break; in a path, write each backslash twice
                     "dataDir": "data           | the string on this line has no closing
                     "clientPort": "many"       | expected a whole number up to 2147483647 for 'clientPort'
                     "clientPort": 80.5         | expected a whole number up to 2147483647 for 'clientPort'
                     "clientPort": 99999999999  | expected a whole number up to 2147483647 for 'clientPort'
                     "clientPort": 70000        | client port: expected 0 to 65535, or -1 for none, got 70000
                     "allowInsecure": "yes"     | expected true or false for 'allowInsecure'
-                    "join": {}                 | expected a list of texts
+                    "join": {}                 | expected a list of strings
                     "fsync": "often"           | expected each, none
-                    "nodeId": null             | leave it out for its default
+                    "nodeId": null             | omit the option to use its default
                     """)
     void mistakesAreReportedWithFileLineAndCorrection(String line, String told) throws IOException {
         Path file = saved("{\n  \"reads\": \"at-least-once\",\n" + line + "\n}\n", UTF_8);

@@ -49,7 +49,7 @@ class NodeFlagsTest {
     @Test
     void membersGivenTwiceAreRefused() {
         assertThat(node().execute("--join", "a:1", "join", "x:1")).isEqualTo(2);
-        assertThat(err.toString(UTF_8)).contains("members to join are given twice");
+        assertThat(err.toString(UTF_8)).contains("'join' and --join cannot be used together");
     }
 
     @Test
@@ -70,7 +70,7 @@ class NodeFlagsTest {
     void timeWithoutAUnitIsRefused() {
         assertThat(node().execute("--busy-poll", "50")).isEqualTo(2);
         assertThat(err.toString(UTF_8))
-                .contains("--busy-poll: expected 0 or a time", "250us", "got '50'");
+                .contains("--busy-poll must be 0 or a duration", "250us", "got '50'");
     }
 
     private NodeOptions printed(String... flags) {

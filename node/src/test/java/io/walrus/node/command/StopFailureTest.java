@@ -11,7 +11,7 @@ final class StopFailureTest {
     @Test
     void aStopThatTakesTooLongIsToldInWords() {
         assertThat(StopFailure.explain(new TimeoutException(), 10))
-                .contains("longer than 10 s")
+                .contains("did not finish within 10 s")
                 .doesNotContain("null");
     }
 
@@ -21,6 +21,6 @@ final class StopFailureTest {
         assertThat(StopFailure.explain(new ExecutionException(cause), 10))
                 .endsWith("IllegalStateException");
         assertThat(StopFailure.explain(new ExecutionException(new Exception("a reason")), 10))
-                .isEqualTo("the stop was not clean: a reason");
+                .isEqualTo("shutdown failed: a reason");
     }
 }

@@ -13,13 +13,13 @@ class DiskGrowthTest {
     @Test
     void diskThatFillsGetsATimeAndARule() {
         assertThat(DiskCheck.growth(new DiskOutlook(5 * GIB, 6 * GIB, GIB)).text())
-                .startsWith("if nothing is removed, the disk will be full in 5 days")
+                .startsWith("if no data is removed, the disk will be full in 5 days")
                 .contains("walrus cluster retention --keep-age 7d");
     }
 
     @Test
     void diskWithRoomForAMonthIsFine() {
         assertThat(DiskCheck.growth(new DiskOutlook(31 * GIB, GIB, GIB)).text())
-                .endsWith("there is room for a month");
+                .endsWith("there is enough space for at least a month");
     }
 }

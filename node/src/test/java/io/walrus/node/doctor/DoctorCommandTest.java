@@ -54,7 +54,7 @@ class DoctorCommandTest {
             assertThat(text())
                     .containsPattern(
                             "(?m)^hurts +ports +client port .*choose another --client-port")
-                    .contains("will hurt.");
+                    .containsPattern("[1-9] serious problems? found\\.");
         }
     }
 
@@ -89,12 +89,14 @@ class DoctorCommandTest {
     void tellsWhichStorageBackendsWork() {
         assertThat(StorageCheck.finding(Optional.empty()))
                 .isEqualTo(
-                        Finding.ok("storage", "mapped (the default), channel and io-uring work"));
+                        Finding.ok(
+                                "storage",
+                                "mapped (the default), channel and io-uring are available"));
         assertThat(StorageCheck.finding(Optional.of("the kernel forbids it")))
                 .isEqualTo(
                         Finding.note(
                                 "storage",
-                                "mapped (the default) and channel work, io-uring does not: the"
+                                "mapped (the default) and channel are available, but io-uring is not: the"
                                         + " kernel forbids it"));
     }
 
@@ -108,7 +110,7 @@ class DoctorCommandTest {
                 .isEqualTo(
                         Finding.ok(
                                 "sync",
-                                "100 writers: about 50,000 durable appends of 1 KiB a second together, 2.00 ms each"));
+                                "100 writers: about 50,000 durable appends of 1 KiB per second in total, 2.00 ms each"));
     }
 
     private int doctor(String... arguments) {

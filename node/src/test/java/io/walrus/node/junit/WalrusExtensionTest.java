@@ -69,7 +69,7 @@ class WalrusExtensionTest {
         @Test
         void missingNodeIsReported() {
             assertThatThrownBy(() -> walrus.node(2))
-                    .hasMessage("expected a node from 1 to 1, got 2");
+                    .hasMessage("the node id must be between 1 and 1, got 2");
         }
     }
 
@@ -112,6 +112,6 @@ class WalrusExtensionTest {
     @Test
     void outsideOfATestThereIsNoCluster() {
         assertThatThrownBy(() -> WalrusExtension.nodes(1).client())
-                .hasMessageContaining("expected to be asked during a test");
+                .hasMessageContaining("use the extension only during a test");
     }
 }

@@ -30,9 +30,9 @@ final class DiskForecastTest {
         assertThat(outlook.untilFull()).contains(Duration.ofDays(1));
         assertThat(outlook.sentence())
                 .contains(
-                        "the disk will be full in 24 hours at today's rate, 24 GiB a day; 'walrus"
-                                + " cluster retention --keep-age 2d' keeps what fits (--dry-run says"
-                                + " first what goes)");
+                        "the disk will be full in 24 hours at the current rate of 24 GiB a day; 'walrus"
+                                + " cluster retention --keep-age 2d' keeps only as much as fits (add"
+                                + " --dry-run to see what it would remove)");
     }
 
     @Test

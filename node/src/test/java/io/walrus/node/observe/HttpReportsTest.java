@@ -27,10 +27,10 @@ class HttpReportsTest {
                                 new MetadataCommand.RegisterNode(
                                         new NodeMetadata(1, "h:1", "h", 1, "store", 1), "")),
                         new MetadataCommand.CreateTopic("events", Placement.single(1)));
-        assertThat(reports.events(0)).contains("topic created, node 1 leads it");
+        assertThat(reports.events(0)).contains("topic created with node 1 as its leader");
         assertThat(reports.lastEvent()).isEqualTo(2);
         assertThat(reports.live(0).toCompletableFuture().join())
-                .contains("topic created, node 1 leads it");
+                .contains("topic created with node 1 as its leader");
     }
 
     private static ClusterMetadata after(ClusterMetadata view, MetadataCommand command) {

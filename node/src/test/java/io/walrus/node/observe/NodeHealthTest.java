@@ -48,9 +48,9 @@ class NodeHealthTest {
         node.view = view;
 
         node.away = Set.of(2);
-        assertThat(NodeHealth.of(node).sentence()).contains("; 1 of 3 nodes is away;");
+        assertThat(NodeHealth.of(node).sentence()).contains("; 1 of 3 nodes is down;");
         node.away = Set.of(2, 3);
-        assertThat(NodeHealth.of(node).sentence()).contains("; 2 of 3 nodes are away;");
+        assertThat(NodeHealth.of(node).sentence()).contains("; 2 of 3 nodes are down;");
     }
 
     @Test

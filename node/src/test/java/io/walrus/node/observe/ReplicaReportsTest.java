@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** What a node of three tells about replicas, wherever it is asked. */
 class ReplicaReportsTest {
 
-    private static final String ADVICE = "Each segment is on one node only";
+    private static final String ADVICE = "Each segment is stored on only one node";
 
     private final FakeNodeStatus status = new FakeNodeStatus();
     private final EventLog events = new EventLog(() -> 0);

@@ -72,9 +72,9 @@ class ViewChangesTest {
     void aTopicThatIsCreatedAndRolledOverInOneStepTellsBoth() {
         assertThat(between(two, after(withTopic, rollOver(withTopic, FIRST, 2))))
                 .containsExactly(
-                        "topic events 1: topic created, node 1 leads it",
+                        "topic events 1: topic created with node 1 as its leader",
                         "rollover events 2: node 1 sealed segment 1 at 10 entries;"
-                                + " segment 2 is open at node 2");
+                                + " segment 2 is open on node 2");
     }
 
     @Test
@@ -87,8 +87,8 @@ class ViewChangesTest {
                                 FIRST, epoch, Optional.of(Placement.single(2))));
         assertThat(between(withTopic, taken))
                 .containsExactly(
-                        "failover events 2: node 1 was silent, segment 1 was taken from it;"
-                                + " segment 2 is open at node 2");
+                        "failover events 2: node 1 stopped responding and lost the leadership of segment 1;"
+                                + " segment 2 is open on node 2");
         ClusterMetadata told =
                 after(
                         taken,
@@ -100,14 +100,15 @@ class ViewChangesTest {
                                 CursorPosition.START,
                                 Optional.empty()));
         assertThat(between(taken, told))
-                .containsExactly("sealed events 0: node 1 told the count of segment 1: 7");
+                .containsExactly(
+                        "sealed events 0: node 1 reported the entry count of segment 1: 7");
     }
 
     @Test
     void nodesThatJoinAndAreStartedAgainAreTold() {
         assertThat(between(two, after(two, register(3, 1), register(2, 2))))
                 .containsExactlyInAnyOrder(
-                        "joined  0: node 3 joined", "restarted  0: node 2 was started again");
+                        "joined  0: node 3 joined", "restarted  0: node 2 restarted");
     }
 
     @Test
