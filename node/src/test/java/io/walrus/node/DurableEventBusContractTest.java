@@ -65,10 +65,7 @@ class DurableEventBusContractTest {
     private final Vertx vertx = Vertx.vertx();
     private final EventBus eventBus = vertx.eventBus();
     private final WalrusClient client =
-            WalrusClient.create(
-                    vertx,
-                    new WalrusClientOptions()
-                            .setAddresses("127.0.0.1:" + node.node().clientPort()));
+            WalrusClient.create(vertx, new WalrusClientOptions().setAddresses(address()));
     private final DurableEventBus bus =
             DurableEventBus.create(
                     vertx,
@@ -82,6 +79,10 @@ class DurableEventBusContractTest {
                             .setGroup(new TopicGroupOptions().setDeliveriesMax(DELIVERIES_MAX)));
     private final String topic = "orders-" + UUID.randomUUID();
     private final Queue<Object> seen = new ConcurrentLinkedQueue<>();
+
+    private static String address() {
+        return "127.0.0.1:" + node.node().clientPort();
+    }
 
     @BeforeAll
     static void startNode(@TempDir Path dir) {

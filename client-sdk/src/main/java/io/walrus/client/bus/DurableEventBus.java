@@ -16,6 +16,7 @@ import io.walrus.protocol.GroupCommand;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event bus that stores its messages. A consumer that starts later, or restarts after a crash,
@@ -30,6 +31,7 @@ import java.util.function.Supplier;
  *
  * <p>This class is thread-safe. Closing the client stops all consumers.
  */
+@SuppressWarnings("exports")
 public final class DurableEventBus {
 
     /** The name of the group that distributes the sent messages of an address. */
@@ -85,7 +87,7 @@ public final class DurableEventBus {
     }
 
     /** Sends a message to one {@linkplain #consumer(String, Function) consumer} of the address. */
-    public Future<Void> send(String address, Object body) {
+    public Future<Void> send(String address, @Nullable Object body) {
         return send(address, body, new DeliveryOptions());
     }
 
@@ -97,7 +99,7 @@ public final class DurableEventBus {
      * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
      *     encodeToWire} throws or is a stub that writes nothing
      */
-    public Future<Void> send(String address, Object body, DeliveryOptions options) {
+    public Future<Void> send(String address, @Nullable Object body, DeliveryOptions options) {
         return write(Target.WORKER, address, body, options);
     }
 
@@ -105,7 +107,7 @@ public final class DurableEventBus {
      * Publishes a message to every {@linkplain #consumer(String, String, Function) subscriber} of
      * the address.
      */
-    public Future<Void> publish(String address, Object body) {
+    public Future<Void> publish(String address, @Nullable Object body) {
         return publish(address, body, new DeliveryOptions());
     }
 
@@ -117,11 +119,12 @@ public final class DurableEventBus {
      * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
      *     encodeToWire} throws or is a stub that writes nothing
      */
-    public Future<Void> publish(String address, Object body, DeliveryOptions options) {
+    public Future<Void> publish(String address, @Nullable Object body, DeliveryOptions options) {
         return write(Target.SUBSCRIBERS, address, body, options);
     }
 
-    private Future<Void> write(Target target, String address, Object body, DeliveryOptions how) {
+    private Future<Void> write(
+            Target target, String address, @Nullable Object body, DeliveryOptions how) {
         MessageBodies.Encoded encoded = bodies.encode(body, how.getCodecName());
         MultiMap headers =
                 how.getHeaders() == null ? MultiMap.caseInsensitiveMultiMap() : how.getHeaders();

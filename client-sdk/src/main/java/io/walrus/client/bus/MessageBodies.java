@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes message bodies. The types that Vert.x supports by default are stored as text
@@ -79,7 +80,7 @@ final class MessageBodies {
      * @param codecName the codec to use, or null to choose one by the body's class
      * @throws IllegalArgumentException if there is no codec, or if it cannot encode the body
      */
-    Encoded encode(Object body, String codecName) {
+    Encoded encode(@Nullable Object body, String codecName) {
         if (codecName != null) {
             MessageCodec<Object, Object> codec = registered.named(codecName);
             requireOther(codec);
