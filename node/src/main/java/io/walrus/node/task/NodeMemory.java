@@ -71,7 +71,7 @@ public final class NodeMemory {
         return entryBytesMax.get();
     }
 
-    /** Raises {@link #entryBytesMax} if the node has stored or read a larger entry. */
+    /** Raises {@link #entryBytesMax} if the node has read a larger entry. */
     public void noteEntry(long bytes) {
         if (bytes > entryBytesMax.get()) {
             entryBytesMax.accumulateAndGet(bytes, Math::max);
