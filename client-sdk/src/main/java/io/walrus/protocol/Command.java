@@ -65,10 +65,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Appends an entry, which may be empty. The reply is {@code OK} once the entry is as durable as
-     * the node is configured to make it.
-     */
+    /** Appends an entry, which may be empty, and replies once it is as durable as configured. */
     record Put(String topic, Buffer payload) implements OnTopic {
         public Put {
             TopicName.check(topic);
@@ -149,10 +146,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Appends 1 to {@value #BATCH_ENTRIES_MAX} entries atomically, and returns the place of the
-     * first.
-     */
+    /** Appends 1 to {@value #BATCH_ENTRIES_MAX} entries atomically, and returns the first place. */
     record AppendBatch(String topic, List<Buffer> entries) implements OnTopic {
         public AppendBatch {
             TopicName.check(topic);
@@ -214,8 +208,7 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Returns the place of the entry with the given producer and sequence number in a sealed
-     * segment, or {@code EMPTY} if the segment does not have it.
+     * Returns the place of a numbered entry in a sealed segment, or {@code EMPTY} if it has none.
      */
     record Find(String topic, int segment, long producer, long sequence) implements OnTopic {
         public Find {
@@ -226,10 +219,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns entries from a place, up to {@code maxBytes} of payload. If there are entries, at
-     * least one is returned.
-     */
+    /** Returns up to {@code maxBytes} of entries from a place, and at least one if any exist. */
     record Read(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public Read {
             TopicName.check(topic);
@@ -259,10 +249,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns several entries like {@link Get}, up to {@code maxEntries} entries and {@code
-     * maxBytes} of payload. If there are unread entries, at least one is returned.
-     */
+    /** Returns entries like {@link Get}, up to both limits, and at least one if any are unread. */
     record GetBatch(String topic, int maxEntries, int maxBytes) implements OnTopic {
         public GetBatch {
             TopicName.check(topic);
@@ -284,10 +271,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns the place of a named cursor. A cursor that was never committed is at the first
-     * retained entry.
-     */
+    /** Returns the place of a named cursor. A new cursor is at the first retained entry. */
     record Cursor(String topic, String name) implements OnTopic {
         public Cursor {
             TopicName.check(topic);
@@ -302,10 +286,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Moves a named cursor forward to the place of the next entry to read. An earlier place fails
-     * with {@code CURSOR_BACK}.
-     */
+    /** Moves a named cursor forward to the next entry to read. It cannot move backward. */
     record Commit(String topic, String name, int segment, long offset) implements OnTopic {
         public Commit {
             TopicName.check(topic);
@@ -394,10 +375,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Searches one segment like {@link PlaceAt}, and returns the end of that segment if there is no
-     * such entry. This request is used between nodes.
-     */
+    /** Like {@link PlaceAt}, but searches one segment and defaults to its end. Used by nodes. */
     record PlaceIn(String topic, int segment, long epochMillis) implements OnTopic {
         public PlaceIn {
             TopicName.check(topic);
@@ -409,10 +387,7 @@ public sealed interface Command extends Request {
     /** Returns the server's identity and capabilities as JSON. */
     record Hello() implements Command {}
 
-    /**
-     * Authenticates the connection with a token. If the server requires tokens, only {@link Hello}
-     * may precede this request.
-     */
+    /** Authenticates the connection. If tokens are required, only {@link Hello} may precede it. */
     record Auth(String token) implements Command {
         public Auth {
             if (token.isEmpty()) {
@@ -448,10 +423,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Makes the receiving node hand over the segments that it leads. It gets no new ones until
-     * {@link Undrain} or a restart.
-     */
+    /** Makes the receiving node hand over its segments until {@link Undrain} or a restart. */
     record Drain() implements Command {}
 
     /** Reverses {@link Drain}, so that the receiving node may lead segments again. */
@@ -460,8 +432,7 @@ public sealed interface Command extends Request {
     /**
      * Makes the receiving node hand over its segments, leave the cluster and stop.
      *
-     * @param force whether to leave even if no other node has some of the entries, which then
-     *     become unreadable
+     * @param force whether to leave even if entries that only this node has become unreadable
      */
     record Leave(boolean force) implements Command {
 
@@ -475,8 +446,7 @@ public sealed interface Command extends Request {
      * Removes a dead node from the cluster permanently.
      *
      * @param node the id of the node, at least 1
-     * @param force whether to remove the node even if no other node has some of its entries, which
-     *     then become unreadable
+     * @param force whether to remove it even if entries that only it has become unreadable
      */
     record Remove(int node, boolean force) implements Command {
         public Remove {
@@ -533,9 +503,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns the size of each segment of a topic of which the receiving node has a complete copy.
-     */
+    /** Returns the size of each segment of a topic that the receiving node has in full. */
     record Sizes(String topic) implements OnTopic {
         public Sizes {
             TopicName.check(topic);
@@ -567,10 +535,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Sends the place of the topic's shared cursor from the leader of the open segment to a
-     * follower.
-     */
+    /** Sends the place of the shared cursor from the open segment's leader to a follower. */
     record StoreCursor(String topic, int segment, long epoch, int cursorSegment, long cursorOffset)
             implements OnTopic {
         public StoreCursor {
@@ -608,9 +573,8 @@ public sealed interface Command extends Request {
     }
 
     /**
-     * Returns entries of a segment as they are stored in the log, including those that are not
-     * readable by clients yet. Each is prefixed with the time of its append as a big-endian i64, in
-     * milliseconds since 1970.
+     * Returns a segment's entries as they are stored, even those that clients cannot read yet. Each
+     * is prefixed with the time of its append, as for {@link ReadTimed}.
      */
     record Raw(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public Raw {
