@@ -432,7 +432,7 @@ public sealed interface Command extends Request {
     /**
      * Makes the receiving node hand over its segments, leave the cluster and stop.
      *
-     * @param force whether to leave even if entries that only this node has become unreadable
+     * @param force whether to leave even if this loses entries that no other node has
      */
     record Leave(boolean force) implements Command {
 
@@ -446,7 +446,7 @@ public sealed interface Command extends Request {
      * Removes a dead node from the cluster permanently.
      *
      * @param node the id of the node, at least 1
-     * @param force whether to remove it even if entries that only it has become unreadable
+     * @param force whether to remove it even if this loses entries that no other node has
      */
     record Remove(int node, boolean force) implements Command {
         public Remove {
