@@ -99,10 +99,16 @@ class ReleasedProgramTest {
                         .toURI());
     }
 
-    /** Without the tests' own classes, whose configuration of the log is not the program's. */
+    /**
+     * The class path without the tests' classes and logging backend, which a program does not get.
+     */
     private static String today() {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.endsWith("test-classes"))
+                .filter(
+                        entry ->
+                                !entry.matches(
+                                        ".*(logback-|slf4j-jdk-platform-logging)[\\w.-]*\\.jar"))
                 .collect(Collectors.joining(File.pathSeparator));
     }
 }
