@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,7 @@ class FaultyClusterFilesTest {
     @TempDir private Path dir;
 
     @Test
+    @Tag("slow")
     void failedTestKeepsLogsAndThreadDumps() throws IOException {
         try (FaultyCluster cluster = FaultyCluster.start(1, dir, Map.of())) {
             cluster.pause(1);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader that is paused for longer than its lease, and continues without a restart. */
+@Tag("slow")
 class PausedLeaderTest {
 
     private static final Duration WAIT = Duration.ofMinutes(1);
@@ -88,7 +89,6 @@ class PausedLeaderTest {
     }
 
     @Test
-    @Tag("slow")
     void aClientWritesOnWhileItsLeaderHangs() throws Exception {
         Vertx vertx = Vertx.vertx();
         try (FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of())) {

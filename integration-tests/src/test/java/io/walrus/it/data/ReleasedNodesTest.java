@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Today's nodes open the directories of released nodes, find everything in them, and continue. */
 @Tag("exhaustive")
+@Tag("slow")
 class ReleasedNodesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -51,7 +52,6 @@ class ReleasedNodesTest {
     }
 
     @Test
-    @Tag("slow")
     void directoriesOfStoppedNodesOpen() throws IOException, URISyntaxException {
         findEverythingAndContinue("ee2936d/three-nodes-stopped");
     }

@@ -92,6 +92,7 @@ final class DiskFailureTest {
     /** A thin-provisioned device runs out: the first force fails, the next one says fine. */
     @ParameterizedTest
     @ValueSource(strings = {"MAPPED", "FILE_CHANNEL", "IO_URING"})
+    @Tag("slow")
     void aFailedForceOfTheDeviceIsFinalAndNoAckIsLost(String backend, @TempDir Path work)
             throws Exception {
         ChildJvm.requireBackend(backend);

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ClusterProcesses of the metadata whose disk has no space for a snapshot, their own or one that
  * they receive: they stay members, and continue when there is space.
  */
+@Tag("slow")
 class SnapshotOnFullDiskTest {
 
     private static final Duration WAIT = Duration.ofSeconds(60);

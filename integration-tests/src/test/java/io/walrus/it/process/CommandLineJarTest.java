@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,7 @@ class CommandLineJarTest {
     }
 
     @Test
+    @Tag("slow")
     void linesOfAFileArePipelined() throws IOException {
         walrus("register", "file");
         var text = new StringBuilder();
@@ -103,6 +105,7 @@ class CommandLineJarTest {
     }
 
     @Test
+    @Tag("slow")
     void topicsAreCreatedListedAndDescribed() {
         assertThat(walrus("topic", "create", "made.a", "made.b").exitCode()).isZero();
         assertThat(walrus("topic", "list").out()).containsPattern("(?m)^made\\.a +1 +1 +0 +1 +0$");

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * after the other on fixed ports, know nothing but METRICS to learn when the cluster is there, and
  * make a connection for each request.
  */
+@Tag("slow")
 class ExistingClientsTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The first node of three lost its data directory, and is started with the command line that it
  * always had: without anybody to join.
  */
+@Tag("slow")
 class LostFounderDirectoryTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ class NodeCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeIsDrainedAndLeavesAndItsProcessEnds() {
         try (var one = NodeUnderTest.start(dir.resolve("one"), PATIENT);
                 var two =

@@ -99,6 +99,7 @@ class ThreeNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void leadershipRotatesAndEveryNodeServesEveryTopic() throws IOException {
         assertThat(ask(nodes.get(1), "REGISTER events")).isEqualTo("OK");
         await().atMost(PATIENCE).until(() -> ask(nodes.get(2), "STATE events").startsWith("{"));
