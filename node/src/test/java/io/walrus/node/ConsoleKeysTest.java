@@ -267,7 +267,7 @@ class ConsoleKeysTest {
         until("document.getElementById('help').open");
         untilFocused("help-close");
         assertThat(page.text("document.getElementById('help').innerText"))
-                .contains("Tab", "Home", "End", "Enter", "Esc", "?", "slider", "map");
+                .contains("Tab", "Home", "End", "Enter", "Esc", "?", "timeline", "map");
         photograph("keys");
         press("Escape");
         until("!document.getElementById('help').open");
