@@ -256,7 +256,7 @@ class ConsoleKeysTest {
         until("document.getElementById('browse-result').textContent.includes('entry 0')");
         assertThat(page.text(FOCUSED)).isEqualTo("browse-offset");
         press("Escape");
-        until("document.getElementById('browse-result').textContent.startsWith('Choose a place')");
+        until("document.getElementById('browse-result').textContent.startsWith('Enter a segment')");
         assertThat(page.text(FOCUSED)).isEqualTo("browse-offset");
     }
 
