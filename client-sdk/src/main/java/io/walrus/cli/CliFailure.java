@@ -26,7 +26,9 @@ final class CliFailure extends RuntimeException {
         return message.replace("create it with REGISTER", "create it with walrus topic create")
                 .replace(
                         "(SEEK moves it back)", "(use 'walrus cursor seek --back' to move it back)")
-                .replace("STATE tells its segments", "'walrus topic describe' lists its segments")
+                .replaceFirst(
+                        "STATE (tells|lists) its segments",
+                        "'walrus topic describe' lists its segments")
                 .replace("send AUTH <token> first", "pass it with --token-file FILE")
                 .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
                 .replace("LEAVE force leaves", "'walrus node leave --force' leaves")

@@ -106,7 +106,7 @@ class LostFounderDirectoryTest {
         String said = String.join("\n", wiped.said());
         assertThat(said)
                 .contains("refuses to create a second cluster")
-                .containsPattern("belongs to cluster .*, as node [23] there");
+                .containsPattern("belongs to cluster .*, according to node [23] at");
         assertThat(said).containsAnyOf("--join " + raftAddress(2), "--join " + raftAddress(3));
 
         nodes.set(0, launch(1, List.of("--join", raftAddress(3))));

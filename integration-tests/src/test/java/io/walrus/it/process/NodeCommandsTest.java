@@ -61,7 +61,8 @@ class NodeCommandsTest {
             assertThat(again.said())
                     .anyMatch(
                             line ->
-                                    line.startsWith("walrus node: node 2 is not in its cluster")
+                                    line.startsWith(
+                                                    "walrus node: node 2 is no longer in its cluster")
                                             && line.contains("--join HOST:RAFTPORT"));
         }
     }

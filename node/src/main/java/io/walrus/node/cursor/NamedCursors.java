@@ -142,7 +142,7 @@ public final class NamedCursors {
             if (refused.code() == RefusalCode.CURSOR_BEYOND) {
                 return new Reply.Err(
                         ErrorCode.BAD_REQUEST,
-                        "a cursor cannot be placed at %s because %s has no such position; STATE tells its segments"
+                        "a cursor cannot be placed at %s because %s has no such place; STATE lists its segments"
                                 .formatted(refused.found(), topic.name()));
             }
             if (refused.code() == RefusalCode.UNKNOWN_TOPIC) {
