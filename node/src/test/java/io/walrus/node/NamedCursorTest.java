@@ -39,7 +39,7 @@ class NamedCursorTest {
             assertThat(client.ask("COMMIT events me 1 2")).isEqualTo("OK");
             assertThat(client.ask("COMMIT events me 9 0"))
                     .isEqualTo(
-                            "ERR BAD_REQUEST a cursor cannot be placed at 9:0 because events has no such position; STATE tells its segments");
+                            "ERR BAD_REQUEST a cursor cannot be placed at 9:0 because events has no such place; STATE lists its segments");
             assertThat(client.ask("COMMIT other me 1 0")).startsWith("ERR NO_TOPIC ");
             assertThat(client.ask("CURSOR events me")).isEqualTo("OK 1 2");
             assertThat(client.ask("CURSORS events"))

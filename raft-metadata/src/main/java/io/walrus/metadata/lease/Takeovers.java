@@ -163,8 +163,8 @@ public final class Takeovers {
                         : RefusalCode.NODE_ALIVE;
         return new Outcome.Refused(
                 code,
-                "that node " + victim + " holds no lease",
-                "it may still hold one; stop it, or wait until its lease has expired");
+                "node " + victim + " to hold no lease",
+                "that it may still hold one; stop it, or wait until its lease has expired");
     }
 
     private void takeOverFrom(ClusterMetadata view, int nodeId, long nowNanos) {

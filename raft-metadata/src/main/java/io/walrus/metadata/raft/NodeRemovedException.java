@@ -13,12 +13,7 @@ public final class NodeRemovedException extends RuntimeException {
 
     public NodeRemovedException(int nodeId, String detail, String saidBy) {
         super(
-                "node "
-                        + nodeId
-                        + " is no longer in its cluster: it was removed ("
-                        + detail
-                        + ", as the member at "
-                        + saidBy
-                        + " says)");
+                "node %d is no longer in its cluster: it was removed (%s, according to the member at %s)"
+                        .formatted(nodeId, detail, saidBy));
     }
 }
