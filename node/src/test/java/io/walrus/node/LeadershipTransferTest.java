@@ -221,7 +221,9 @@ class LeadershipTransferTest {
             assertThat(two.ask("DRAIN")).isEqualTo("OK");
             three.stopAtOnce(1);
             three.stopAtOnce(3);
-            assertThat(two.ask("UNDRAIN")).startsWith("ERR UNKNOWN ").contains("METRICS");
+            assertThat(two.ask("UNDRAIN"))
+                    .startsWith("ERR UNKNOWN ")
+                    .contains("walrus cluster health");
         }
     }
 

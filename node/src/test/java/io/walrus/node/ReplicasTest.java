@@ -93,7 +93,9 @@ final class ReplicasTest {
             await(client.register(TOPIC));
             putAll(client, 0, 700);
 
-            assertThat(raw.ask("FACTOR 9")).startsWith("ERR BAD_REQUEST ").contains("1 to 7");
+            assertThat(raw.ask("FACTOR 9"))
+                    .startsWith("ERR BAD_REQUEST ")
+                    .contains("between 1 and 7");
             assertThat(raw.ask("FACTOR 3")).isEqualTo("OK");
             untilAllHaveReplicas(three.node(1), 3);
             three.wipe(1);

@@ -111,6 +111,10 @@ public final class CursorSkip {
         if (outcome instanceof Outcome.Refused refused && isOfAnotherOwner(refused.code())) {
             throw new TopicEntries.NotOwnerException(topic.name(), "");
         }
+        if (outcome instanceof Outcome.Refused refused
+                && refused.code() == RefusalCode.CURSOR_BEYOND) {
+            return NamedCursors.noSuchPlace(topic, to.toString());
+        }
         return NamedCursors.moved(topic, "(shared)", outcome, "SKIP");
     }
 

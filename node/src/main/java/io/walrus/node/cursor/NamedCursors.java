@@ -115,6 +115,13 @@ public final class NamedCursors {
                                                                                         verb)))));
     }
 
+    static Reply noSuchPlace(TopicMetadata topic, String place) {
+        return new Reply.Err(
+                ErrorCode.BAD_REQUEST,
+                "a cursor cannot be placed at %s because %s has no such place; STATE lists its segments"
+                        .formatted(place, topic.name()));
+    }
+
     /** The reply to a request that moves a cursor. */
     static Reply moved(TopicMetadata topic, String cursor, Outcome outcome, String verb) {
         if (outcome.isApplied()) {
@@ -140,10 +147,7 @@ public final class NamedCursors {
                                 .formatted(cursor, topic.name(), refused.expected()));
             }
             if (refused.code() == RefusalCode.CURSOR_BEYOND) {
-                return new Reply.Err(
-                        ErrorCode.BAD_REQUEST,
-                        "a cursor cannot be placed at %s because %s has no such place; STATE lists its segments"
-                                .formatted(refused.found(), topic.name()));
+                return noSuchPlace(topic, refused.found());
             }
             if (refused.code() == RefusalCode.UNKNOWN_TOPIC) {
                 return Reply.Err.unknownTopic(topic.name());

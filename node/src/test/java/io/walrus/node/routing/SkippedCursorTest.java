@@ -110,7 +110,7 @@ class SkippedCursorTest {
         assertThat(skip(5, 1)).isEqualTo(new Reply.Place(5, 1));
         assertRefused(skip(5, 0), ErrorCode.CURSOR_BACK, "is at 5:1 and cannot move back to");
         assertRefused(skip(5, 3), ErrorCode.BAD_REQUEST, "ends at 5:2");
-        assertRefused(skip(6, 0), ErrorCode.BAD_REQUEST, "has no such place");
+        assertRefused(skip(6, 0), ErrorCode.BAD_REQUEST, "at 6:0 because events has no such place");
         assertThat(ask(GET)).isEqualTo(new Reply.OkPayload(Buffer.buffer("c")));
         assertRefused(skip(5, 1), ErrorCode.CURSOR_BACK, "is at 5:2");
     }
