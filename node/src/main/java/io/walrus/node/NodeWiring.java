@@ -190,11 +190,17 @@ final class NodeWiring {
         return access;
     }
 
-    /** The metadata member checks this too, but only after the log has been created. */
+    /**
+     * The metadata member checks this too, but only after the log has been created. A bundled
+     * protobuf is left to that check: on Java 24 and later, its first use prints a warning, which
+     * would precede the message about a directory or port in use.
+     */
     private Future<Void> checkProtobuf() {
         return vertx.executeBlocking(
                 () -> {
-                    HostLibraries.requireProtobuf();
+                    if (!HostLibraries.isProtobufBundled()) {
+                        HostLibraries.requireProtobuf();
+                    }
                     return null;
                 },
                 false);

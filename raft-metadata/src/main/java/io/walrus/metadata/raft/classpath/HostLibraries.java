@@ -63,6 +63,12 @@ public final class HostLibraries {
         }
     }
 
+    /** Whether protobuf is in the same jar as this class, as in the runnable jar. */
+    public static boolean isProtobufBundled() {
+        CodeSource own = HostLibraries.class.getProtectionDomain().getCodeSource();
+        return own != null && String.valueOf(own.getLocation()).equals(protobufLocation());
+    }
+
     private static String protobufLocation() {
         try {
             CodeSource source =
