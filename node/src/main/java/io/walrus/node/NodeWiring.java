@@ -190,17 +190,11 @@ final class NodeWiring {
         return access;
     }
 
-    /**
-     * The metadata member checks this too, but only after the log has been created. A bundled
-     * protobuf is left to that check: on Java 24 and later, its first use prints a warning, which
-     * would precede the message about a directory or port in use.
-     */
+    /** The metadata member checks this too, but only after the log has been created. */
     private Future<Void> checkProtobuf() {
         return vertx.executeBlocking(
                 () -> {
-                    if (!HostLibraries.isProtobufBundled()) {
-                        HostLibraries.requireProtobuf();
-                    }
+                    HostLibraries.requireProtobufEarly();
                     return null;
                 },
                 false);

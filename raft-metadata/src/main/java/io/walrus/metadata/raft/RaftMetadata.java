@@ -55,7 +55,7 @@ public final class RaftMetadata implements MetadataService {
                         () -> {
                             try {
                                 HostLibraries.requireVertx();
-                                HostLibraries.requireProtobuf();
+                                HostLibraries.requireProtobufEarly();
                                 started.complete(
                                         new RaftMetadata(MemberLifecycle.start(vertx, settings)));
                             } catch (RuntimeException | Error e) {

@@ -63,10 +63,16 @@ public final class HostLibraries {
         }
     }
 
-    /** Whether protobuf is in the same jar as this class, as in the runnable jar. */
-    public static boolean isProtobufBundled() {
+    /**
+     * Like {@link #requireProtobuf}, unless protobuf is in the same jar as this class, as in the
+     * runnable jar. On Java 24 and later, its first use prints a warning, which would precede the
+     * message about a directory or port in use. A bundled protobuf is checked after those.
+     */
+    public static void requireProtobufEarly() {
         CodeSource own = HostLibraries.class.getProtectionDomain().getCodeSource();
-        return own != null && String.valueOf(own.getLocation()).equals(protobufLocation());
+        if (own == null || !String.valueOf(own.getLocation()).equals(protobufLocation())) {
+            requireProtobuf();
+        }
     }
 
     private static String protobufLocation() {

@@ -6,6 +6,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.SecondClusterException;
+import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.metadata.raft.membership.ClusterDiscovery;
 import io.walrus.metadata.raft.membership.DiscoveryResponder;
 import io.walrus.metadata.raft.membership.ForeignClusterGuard;
@@ -131,6 +132,7 @@ public final class MemberLifecycle {
         try {
             known = lifecycle.withoutHalfACluster(known);
             lifecycle.bind(known);
+            HostLibraries.requireProtobuf();
             lifecycle.begin(known);
             return lifecycle;
         } catch (RuntimeException e) {
