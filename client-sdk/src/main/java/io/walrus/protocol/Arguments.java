@@ -67,6 +67,17 @@ final class Arguments {
     List<Buffer> entries() {
         int count = integer();
         Range.count(count);
+        return entries(count);
+    }
+
+    /** A count, and as many encoded records. */
+    List<Buffer> records() {
+        int count = integer();
+        Range.records(count);
+        return entries(count);
+    }
+
+    private List<Buffer> entries(int count) {
         rest("the entries are missing; put one space after the count");
         List<Buffer> entries = words.entries(count);
         if (entries == null) {

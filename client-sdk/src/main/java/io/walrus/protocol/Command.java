@@ -55,6 +55,9 @@ public sealed interface Command extends Request {
     /** A command about the groups of a topic. See {@link GroupCommand}. */
     non-sealed interface OnGroup extends OnTopic {}
 
+    /** A command about records, topic offsets or partitions. See {@link RecordCommand}. */
+    non-sealed interface OnRecords extends OnTopic {}
+
     /** A command with a prefix. See {@link PinnedCommand}. */
     non-sealed interface Prefixed extends OnTopic {}
 

@@ -84,6 +84,10 @@ public final class CommandWriter {
             int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) numbered.topic().length();
         }
+        if (command.unpinned() instanceof RecordCommand.Append records) {
+            int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
+            return prefix + NUMBERED_HEAD_BYTES_MAX + (long) records.topic().length();
+        }
         if (command instanceof Command.Auth auth) {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
         }

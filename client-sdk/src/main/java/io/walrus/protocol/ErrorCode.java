@@ -58,6 +58,8 @@ public enum ErrorCode {
     UNKNOWN(false, true),
     /** The server hit a bug. The node's log has the details. */
     INTERNAL(false, true),
+    /** An earlier record of this producer is missing, so these records were not stored. */
+    OUT_OF_ORDER(false, false),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 

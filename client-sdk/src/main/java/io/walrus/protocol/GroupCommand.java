@@ -142,6 +142,24 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
+    /** Takes entries like {@link Take}, but returns a {@link StoredRecord} after each receipt. */
+    record TakeRecords(Take take) implements GroupCommand {
+        @Override
+        public String topic() {
+            return take.topic();
+        }
+
+        @Override
+        public String group() {
+            return take.group();
+        }
+
+        @Override
+        public int waitMillis() {
+            return take.waitMillis();
+        }
+    }
+
     /**
      * Marks entries as done, so that they are never redelivered. This applies even if their hold
      * has expired and another worker has taken them.

@@ -70,20 +70,19 @@ final class GroupVerbs {
                     Access.READ,
                     ReplyForm.ENTRIES,
                     "TAKE <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis>",
-                    in ->
-                            new GroupCommand.Take(
-                                    in.name(),
-                                    in.name(),
-                                    in.integer(),
-                                    in.integer(),
-                                    in.integer(),
-                                    in.integer()),
-                    (take, out) ->
-                            out.word(take.group())
-                                    .number(take.maxEntries())
-                                    .number(take.maxBytes())
-                                    .number(take.holdMillis())
-                                    .number(take.waitMillis()));
+                    GroupVerbs::readTake,
+                    GroupVerbs::write);
+
+    static final VerbRow<GroupCommand.TakeRecords> TAKER =
+            new VerbRow<>(
+                    GroupCommand.TakeRecords.class,
+                    Effect.ONCE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.ENTRIES,
+                    "TAKER <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis>",
+                    in -> new GroupCommand.TakeRecords(readTake(in)),
+                    (records, out) -> write(records.take(), out));
 
     static final VerbRow<GroupCommand.Acknowledge> ACK =
             new VerbRow<>(
@@ -152,5 +151,18 @@ final class GroupVerbs {
                 .number(set.offset())
                 .number(set.maxDeliveries())
                 .word(set.deadLetters());
+    }
+
+    private static GroupCommand.Take readTake(Arguments in) {
+        return new GroupCommand.Take(
+                in.name(), in.name(), in.integer(), in.integer(), in.integer(), in.integer());
+    }
+
+    private static void write(GroupCommand.Take take, ArgumentWriter out) {
+        out.word(take.group())
+                .number(take.maxEntries())
+                .number(take.maxBytes())
+                .number(take.holdMillis())
+                .number(take.waitMillis());
     }
 }

@@ -23,6 +23,10 @@ final class Range {
         check(1 <= segment, "segment must be at least 1", segment);
     }
 
+    static void segmentOrOpen(int segment) {
+        check(0 <= segment, "segment must be at least 1, or 0 for the open one", segment);
+    }
+
     static void segmentOrShared(int segment, long offset) {
         segmentOr("the shared cursor", segment, offset);
     }
@@ -63,6 +67,20 @@ final class Range {
         check(
                 1 <= count && count <= Command.BATCH_ENTRIES_MAX,
                 "a batch must have 1 to " + Command.BATCH_ENTRIES_MAX + " entries",
+                count);
+    }
+
+    static void records(int count) {
+        check(
+                1 <= count && count <= RecordCommand.BATCH_RECORDS_MAX,
+                "a batch must have 1 to " + RecordCommand.BATCH_RECORDS_MAX + " records",
+                count);
+    }
+
+    static void partitions(int count) {
+        check(
+                1 <= count && count <= Partition.COUNT_MAX,
+                "partitions must be between 1 and " + Partition.COUNT_MAX,
                 count);
     }
 

@@ -400,7 +400,18 @@ public enum Verb {
     ACK(GroupVerbs.ACK),
     GIVEBACK(GroupVerbs.GIVEBACK),
     EXTEND(GroupVerbs.EXTEND),
-    REDRIVE(GroupVerbs.REDRIVE);
+    REDRIVE(GroupVerbs.REDRIVE),
+    TAKER(GroupVerbs.TAKER),
+
+    APPENDR(RecordVerbs.APPENDR),
+    READR(RecordVerbs.READR),
+    LOCATE(RecordVerbs.LOCATE),
+    OFFSETOF(RecordVerbs.OFFSETOF),
+    OFFSETS(RecordVerbs.OFFSETS),
+    TRIM(RecordVerbs.TRIM),
+    PARTS(RecordVerbs.PARTS),
+    COMMITS(RecordVerbs.COMMITS),
+    PRODS(RecordVerbs.PRODS);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -22,6 +22,8 @@ import java.util.concurrent.CompletionStage;
  * <tr><td>5</td><td>A store can restore a sealed segment that no member has: {@link
  * MetadataCommand.RestoreSegment}. Seals record sizes and times. A lost segment that was never
  * sealed blocks neither retention nor the removal of its leader.</td></tr>
+ * <tr><td>6</td><td>Records, partitions, long names, topic settings, start offsets, Kafka
+ * addresses, and deduplication across segments.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -43,8 +45,11 @@ public final class FeatureLevel {
     /** Seals that record a size, and commands that do not wait for the seal of a lost segment. */
     public static final int SIZES = 5;
 
+    /** Entries with keys, headers and times, and everything else that Kafka clients need. */
+    public static final int RECORDS = 6;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 5;
+    public static final int NEWEST = 6;
 
     private FeatureLevel() {}
 

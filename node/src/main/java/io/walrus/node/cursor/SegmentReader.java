@@ -1,5 +1,6 @@
 package io.walrus.node.cursor;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
@@ -18,9 +19,11 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -50,19 +53,30 @@ public final class SegmentReader {
 
     /** The segments of that topic, and never those of a later topic with the same name. */
     TopicEntries.Segments of(StoredTopic topic) {
+        return of(topic, false);
+    }
+
+    /**
+     * @param asRecords whether entries are read as {@link StoredRecord}s instead of plain payloads
+     */
+    TopicEntries.Segments of(StoredTopic topic, boolean asRecords) {
         return new TopicEntries.Segments() {
             @Override
             public CompletionStage<List<Buffer>> read(
                     SegmentId segment, long offset, int entriesMax, int bytesMax) {
                 StoredSegment held = topic.segment(segment.number());
                 return held.knownIn(metadata.view()).isPresent()
-                        ? readKnown(held, offset, entriesMax, bytesMax)
+                        ? readKnown(held, offset, entriesMax, bytesMax, asRecords)
                         : metadata.catchUp()
                                 .thenCompose(
                                         isUpToDate ->
                                                 isUpToDate
                                                         ? readKnown(
-                                                                held, offset, entriesMax, bytesMax)
+                                                                held,
+                                                                offset,
+                                                                entriesMax,
+                                                                bytesMax,
+                                                                asRecords)
                                                         : CompletableFuture.failedStage(
                                                                 new RefusedException(
                                                                         Refusals.unreachable())));
@@ -76,7 +90,7 @@ public final class SegmentReader {
     }
 
     private CompletionStage<List<Buffer>> readKnown(
-            StoredSegment held, long offset, int entriesMax, int bytesMax) {
+            StoredSegment held, long offset, int entriesMax, int bytesMax, boolean asRecords) {
         ClusterMetadata view = metadata.view();
         SegmentId segment = held.id();
         if (!held.topic().isIn(view)) {
@@ -93,6 +107,8 @@ public final class SegmentReader {
         if (known.get().isLost(view)) {
             return CompletableFuture.failedFuture(new RefusedException(lost(segment, known.get())));
         }
+        // A READ has no limit of entries, but returns the first one whatever its size.
+        int askedBytes = entriesMax == 1 ? 1 : bytesMax;
         CompletionStage<List<Buffer>> entries =
                 first(
                         held,
@@ -101,17 +117,32 @@ public final class SegmentReader {
                                 here(
                                         held,
                                         known.get(),
-                                        () -> store.read(held, offset, entriesMax, bytesMax),
+                                        () ->
+                                                asRecords
+                                                        ? recordsHere(
+                                                                held, offset, entriesMax, bytesMax)
+                                                        : store.read(
+                                                                held, offset, entriesMax, bytesMax),
                                         List::isEmpty),
-                        // A READ has no limit of entries, but returns the first one whatever its
-                        // size.
-                        new Command.Read(
-                                segment.topic(),
-                                segment.number(),
-                                offset,
-                                entriesMax == 1 ? 1 : bytesMax),
+                        asRecords
+                                ? new RecordCommand.Read(
+                                        segment.topic(), segment.number(), offset, askedBytes)
+                                : new Command.Read(
+                                        segment.topic(), segment.number(), offset, askedBytes),
                         reply -> entriesOf(segment, known.get(), offset, reply, entriesMax));
         return unlessRemoved(held, entries);
+    }
+
+    /** Reads stored records from this node's copy of a segment. */
+    public CompletionStage<List<Buffer>> recordsHere(
+            StoredSegment held, long offset, int entriesMax, int bytesMax) {
+        ClusterMetadata view = metadata.view();
+        OptionalLong base =
+                held.topic()
+                        .knownIn(view)
+                        .map(topic -> TopicOffsets.baseOf(view, topic, held.number()))
+                        .orElse(OptionalLong.empty());
+        return store.readRecords(held, base, offset, entriesMax, bytesMax);
     }
 
     /**
@@ -202,10 +233,22 @@ public final class SegmentReader {
         Optional<NodeMetadata> holder = metadata.view().node(node);
         return holder.isEmpty()
                 ? CompletableFuture.failedFuture(new RefusedException(notNow(segment.id())))
-                : peers.askBriefly(
-                                holder.get(), new PinnedCommand(segment.topic().id(), 0, question))
-                        .map(answer::apply)
-                        .toCompletionStage();
+                : ask(holder.get(), segment, question).map(answer::apply).toCompletionStage();
+    }
+
+    private Future<Reply> ask(
+            NodeMetadata holder, StoredSegment segment, Command.OnTopic question) {
+        Future<Reply> asked =
+                peers.askBriefly(holder, new PinnedCommand(segment.topic().id(), 0, question));
+        return question instanceof RecordCommand.Read read
+                ? asked.compose(
+                        reply ->
+                                PlainRecords.orTimed(
+                                        reply,
+                                        read,
+                                        segment.knownIn(metadata.view()),
+                                        plain -> ask(holder, segment, plain)))
+                : asked;
     }
 
     private static List<Buffer> entriesOf(
@@ -303,10 +346,14 @@ public final class SegmentReader {
         if (known.filter(self::opened).isEmpty()) {
             return offsetAt(segment, Long.MAX_VALUE);
         }
-        StoredSegment held = StoredSegment.find(view, segment).orElseThrow();
+        return endHere(StoredSegment.find(view, segment).orElseThrow(), known.get());
+    }
+
+    /** The number of entries in an unsealed segment; fails unless this node holds its lease. */
+    public CompletionStage<Long> endHere(StoredSegment held, SegmentMetadata known) {
         return here(
                 held,
-                known.get(),
+                known,
                 () -> CompletableFuture.completedFuture(store.readableCount(held)),
                 count -> true);
     }

@@ -79,11 +79,18 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     public TopicEntries entries(StoredTopic topic) {
+        return entries(topic, false);
+    }
+
+    /**
+     * @param asRecords whether entries are read as stored records instead of plain payloads
+     */
+    public TopicEntries entries(StoredTopic topic, boolean asRecords) {
         return new TopicEntries(
                 topic.name(),
                 () -> known(topic),
                 () -> ownsCursor(topic),
-                reads.of(topic),
+                reads.of(topic, asRecords),
                 new TopicCursor(topic));
     }
 

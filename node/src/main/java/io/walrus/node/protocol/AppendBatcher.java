@@ -9,6 +9,7 @@ import io.walrus.node.storage.ProducerSequence;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.nio.ByteBuffer;
@@ -78,6 +79,10 @@ final class AppendBatcher {
             } else if (request instanceof PinnedCommand pinned
                     && pinned.request() instanceof Command.AppendNumbered numbered) {
                 addNumbered(numbered, pinned.topicId(), i);
+            } else if (request instanceof Command command
+                    && command.unpinned() instanceof RecordCommand.Append records) {
+                sendRecords(
+                        records, command instanceof PinnedCommand pinned ? pinned.topicId() : 0, i);
             } else {
                 settle.settle(
                         i,
@@ -126,6 +131,20 @@ final class AppendBatcher {
         router.append(
                 to.topic(),
                 request(to, sequence, payloads.stream().map(Payloads::copyOf).toList(), true),
+                (count, result) ->
+                        onLoop.accept(() -> settle.settle(index, replyOf(result, 0, true))));
+    }
+
+    private void sendRecords(RecordCommand.Append append, long topicId, int index) {
+        sendAll();
+        var first =
+                append.producer() == 0
+                        ? ProducerSequence.NONE
+                        : new ProducerSequence(append.producer(), append.sequence());
+        List<ByteBuffer> records = append.entries().stream().map(Payloads::copyOf).toList();
+        router.append(
+                append.topic(),
+                new AppendRequest(records, true, isPeer, append.segment(), first, topicId, true),
                 (count, result) ->
                         onLoop.accept(() -> settle.settle(index, replyOf(result, 0, true))));
     }

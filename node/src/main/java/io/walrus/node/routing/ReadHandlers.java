@@ -13,6 +13,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -60,19 +61,32 @@ final class ReadHandlers {
 
     /** Reads one segment for another node; for a client it continues in the next segment. */
     void read(TopicMetadata topic, Command.Read read, RoutedRequest request) {
+        read(topic, read, false, request);
+    }
+
+    void readRecords(TopicMetadata topic, RecordCommand.Read read, RoutedRequest request) {
+        read(
+                topic,
+                new Command.Read(read.topic(), read.segment(), read.offset(), read.maxBytes()),
+                true,
+                request);
+    }
+
+    private void read(
+            TopicMetadata topic, Command.Read read, boolean asRecords, RoutedRequest request) {
         if (request.isForwarded()) {
             forwarder.toHolder(
                     request,
                     topic,
                     read.segment(),
                     new Reply.Batch(read.segment() + 1, 0, List.of()),
-                    segment -> readHere(topic, segment, read));
+                    segment -> readHere(topic, segment, read, asRecords));
         } else if (topic.segment(read.segment()).isEmpty()
                 && !topic.isRemoved(read.segment())
                 && !isNext(topic, read)) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, read.segment()));
         } else {
-            readOn(topic, read, request);
+            readOn(topic, read, asRecords, request);
         }
     }
 
@@ -86,16 +100,18 @@ final class ReadHandlers {
      * yet.
      */
     private CompletionStage<Reply> readHere(
-            TopicMetadata topic, StoredSegment segment, Command.Read read) {
-        return store.read(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
-                .thenApply(
-                        entries ->
-                                entries.isEmpty() && !isUnsealed(topic, read.segment())
-                                        ? new Reply.Batch(read.segment() + 1, 0, entries)
-                                        : new Reply.Batch(
-                                                read.segment(),
-                                                read.offset() + entries.size(),
-                                                entries));
+            TopicMetadata topic, StoredSegment segment, Command.Read read, boolean asRecords) {
+        CompletionStage<List<Buffer>> found =
+                asRecords
+                        ? reads.recordsHere(
+                                segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
+                        : store.read(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes());
+        return found.thenApply(
+                entries ->
+                        entries.isEmpty() && !isUnsealed(topic, read.segment())
+                                ? new Reply.Batch(read.segment() + 1, 0, entries)
+                                : new Reply.Batch(
+                                        read.segment(), read.offset() + entries.size(), entries));
     }
 
     void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
@@ -115,11 +131,12 @@ final class ReadHandlers {
                 : new Reply.Batch(read.segment(), read.offset() + entries.size(), entries);
     }
 
-    private void readOn(TopicMetadata topic, Command.Read read, RoutedRequest request) {
+    private void readOn(
+            TopicMetadata topic, Command.Read read, boolean asRecords, RoutedRequest request) {
         var from = new CursorPosition(read.segment(), read.offset());
         forwarder.answer(
                 request,
-                cursors.entries(StoredTopic.of(topic))
+                cursors.entries(StoredTopic.of(topic), asRecords)
                         .readAt(from, READ_ENTRIES_MAX, read.maxBytes()),
                 step ->
                         new Reply.Batch(

@@ -6,9 +6,9 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
-import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -97,7 +97,7 @@ public final class ReplyMemory {
         }
         budget.reserveLater(
                 reservation.bytes,
-                request.command().verb() != Verb.TAKE,
+                !(request.command() instanceof GroupCommand),
                 () -> {
                     if (request.isConnected().getAsBoolean()) {
                         handler.accept(reserved);
@@ -128,6 +128,10 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof Command.ReadTimed read) {
             return read.maxBytes();
+        } else if (command instanceof RecordCommand.Read read) {
+            return read.maxBytes();
+        } else if (command instanceof GroupCommand.TakeRecords records) {
+            return records.take().maxBytes();
         } else if (command instanceof Command.GetBatch get) {
             return get.maxBytes();
         } else if (command instanceof Command.GetCounted get) {
@@ -149,6 +153,10 @@ public final class ReplyMemory {
             return new Command.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof Command.ReadTimed read) {
             return new Command.ReadTimed(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof RecordCommand.Read read) {
+            return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof GroupCommand.TakeRecords records) {
+            return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
         } else if (command instanceof Command.GetBatch get) {
             return new Command.GetBatch(get.topic(), get.maxEntries(), bytes);
         } else if (command instanceof Command.GetCounted get) {

@@ -22,6 +22,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.HashMap;
@@ -80,6 +81,17 @@ final class RequestHandlers {
         on(Command.Find.class, places::find);
         on(Command.PlaceAt.class, places::placeAt);
         on(Command.PlaceIn.class, places::placeIn);
+        on(RecordCommand.Read.class, places::readRecords);
+
+        var offsets = new OffsetHandlers(forwarder, metadata, reads);
+        on(RecordCommand.Locate.class, offsets::locate);
+        on(RecordCommand.OffsetOf.class, offsets::offsetOf);
+        on(RecordCommand.Offsets.class, offsets::offsets);
+        on(RecordCommand.Trim.class, RequestHandlers::refuse);
+        on(RecordCommand.Partitions.class, RequestHandlers::refuse);
+        on(RecordCommand.Commits.class, RequestHandlers::refuse);
+        on(RecordCommand.Producers.class, RequestHandlers::refuse);
+        on(GroupCommand.TakeRecords.class, RequestHandlers::refuse);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =

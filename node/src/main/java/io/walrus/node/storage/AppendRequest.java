@@ -13,6 +13,7 @@ import java.util.List;
  * @param segment the only segment that may store them; 0: whichever is open
  * @param first the producer's number of the first entry, if it numbers them
  * @param topicId the only incarnation of the topic that may store them; 0: whichever has the name
+ * @param isRecords the payloads are encoded records instead of plain entries
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -20,7 +21,25 @@ public record AppendRequest(
         boolean isForwarded,
         int segment,
         ProducerSequence first,
-        long topicId) {
+        long topicId,
+        boolean isRecords) {
+
+    /** Plain entries. */
+    public AppendRequest(
+            List<ByteBuffer> payloads,
+            boolean isAtomic,
+            boolean isForwarded,
+            int segment,
+            ProducerSequence first,
+            long topicId) {
+        this(payloads, isAtomic, isForwarded, segment, first, topicId, false);
+    }
+
+    /** Encoded records that stay together, for whichever segment of that topic is open. */
+    public static AppendRequest ofRecords(
+            List<ByteBuffer> records, ProducerSequence first, long topicId) {
+        return new AppendRequest(records, true, false, 0, first, topicId, true);
+    }
 
     /** Entries for whichever topic has the name. */
     public AppendRequest(
@@ -56,6 +75,7 @@ public record AppendRequest(
                         isForwarded,
                         segment,
                         first.plus(done),
-                        topicId);
+                        topicId,
+                        isRecords);
     }
 }

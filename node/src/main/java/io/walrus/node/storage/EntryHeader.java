@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.protocol.RecordFormat;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 
@@ -16,7 +17,9 @@ import java.nio.ByteBuffer;
  *  +------+---------+
  * </pre>
  *
- * A payload whose buffer has enough space in front of its position is not copied.
+ * Kinds 2 and 3 are kinds 0 and 1 for a payload in {@link RecordFormat}.
+ *
+ * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
 final class EntryHeader {
 
@@ -26,17 +29,23 @@ final class EntryHeader {
     private static final int KIND_BYTES = 1;
     private static final byte PLAIN = 0;
     private static final byte NUMBERED = 1;
+    private static final byte RECORD = 2;
 
     private EntryHeader() {}
 
     static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark) {
+        return wrap(payload, mark, false);
+    }
+
+    static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark, boolean isRecord) {
+        int form = isRecord ? RECORD : PLAIN;
         int head = mark.isNone() ? KIND_BYTES : BYTES_MAX;
         ByteBuffer wrapped = withRoom(payload, head);
         int at = wrapped.position();
         if (mark.isNone()) {
-            wrapped.put(at, PLAIN);
+            wrapped.put(at, (byte) form);
         } else {
-            wrapped.put(at, NUMBERED)
+            wrapped.put(at, (byte) (form | NUMBERED))
                     .putLong(at + KIND_BYTES, mark.producer())
                     .putLong(at + KIND_BYTES + Long.BYTES, mark.sequence());
         }
@@ -54,12 +63,23 @@ final class EntryHeader {
 
     /** The length of the header at the buffer's position. */
     static int length(long offset, ByteBuffer stored) {
-        return kind(offset, stored) == PLAIN ? KIND_BYTES : BYTES_MAX;
+        return (kind(offset, stored) & NUMBERED) == 0 ? KIND_BYTES : BYTES_MAX;
+    }
+
+    /** Whether the header at the buffer's position is followed by an encoded record. */
+    static boolean isRecord(ByteBuffer stored) {
+        return (kindIn(stored) & RECORD) != 0;
+    }
+
+    /** The index of the plain payload, which for a record is its value. */
+    static int payloadStart(long offset, ByteBuffer stored) {
+        int start = stored.position() + length(offset, stored);
+        return isRecord(stored) ? RecordFormat.valueStart(stored, start) : start;
     }
 
     static ProducerSequence markOf(Entry stored) {
         ByteBuffer bytes = stored.payload();
-        return kind(stored.offset(), bytes) == PLAIN
+        return (kind(stored.offset(), bytes) & NUMBERED) == 0
                 ? ProducerSequence.NONE
                 : new ProducerSequence(
                         bytes.getLong(KIND_BYTES), bytes.getLong(KIND_BYTES + Long.BYTES));
@@ -68,7 +88,9 @@ final class EntryHeader {
     /** Whether these bytes begin with a header that this version knows. */
     static boolean isOn(ByteBuffer bytes) {
         byte kind = kindIn(bytes);
-        return kind == PLAIN || kind == NUMBERED && bytes.remaining() >= BYTES_MAX;
+        return kind >= 0
+                && kind <= (NUMBERED | RECORD)
+                && ((kind & NUMBERED) == 0 || bytes.remaining() >= BYTES_MAX);
     }
 
     private static byte kind(long offset, ByteBuffer bytes) {
@@ -76,7 +98,7 @@ final class EntryHeader {
             return kindIn(bytes);
         }
         throw new IllegalStateException(
-                "expected an entry of kind 0 or 1 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
+                "expected an entry of kind 0 to 3 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
                         .formatted(offset, kindIn(bytes), bytes.remaining()));
     }
 

@@ -1,47 +1,79 @@
 package io.walrus.node.storage;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.StoredRecord;
 import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
-/**
- * Copies the payloads of one read from where they lie in the log: the first, and as many as fit.
- */
+/** Copies the entries of one read from where they lie in the log: the first, and as many as fit. */
 final class PayloadCollector implements EntryVisitor {
+
+    /** Copies a stored entry in the form in which a reader wants it. */
+    @FunctionalInterface
+    interface Form {
+        Buffer copy(long offset, long timestampMillis, ByteBuffer stored);
+    }
 
     private final int entriesMax;
     private final int bytesMax;
-    private final boolean isTimed;
+    private final Form form;
     private final List<Buffer> payloads = new ArrayList<>();
     private long bytes;
 
     /**
-     * @param bytesMax of the payloads alone
-     * @param isTimed whether each one gets the time of its append in front
+     * @param bytesMax of the payloads or encoded records alone
      */
-    PayloadCollector(int entriesMax, int bytesMax, boolean isTimed) {
-        this.entriesMax = Math.min(entriesMax, WriteBatch.ENTRIES_MAX);
+    PayloadCollector(int entriesMax, int bytesMax, Form form) {
+        this.entriesMax = Math.min(entriesMax, Command.BATCH_ENTRIES_MAX);
         this.bytesMax = bytesMax;
-        this.isTimed = isTimed;
+        this.form = form;
+    }
+
+    static Buffer plain(long offset, long timestampMillis, ByteBuffer stored) {
+        int start = EntryHeader.payloadStart(offset, stored);
+        return append(Buffer.buffer(stored.limit() - start), stored, start);
+    }
+
+    static Buffer timed(long offset, long timestampMillis, ByteBuffer stored) {
+        int start = EntryHeader.payloadStart(offset, stored);
+        return append(
+                Buffer.buffer(Long.BYTES + stored.limit() - start).appendLong(timestampMillis),
+                stored,
+                start);
+    }
+
+    /** The form of {@link StoredRecord}, for a segment whose first entry has that topic offset. */
+    static Form records(OptionalLong baseOffset) {
+        return (offset, timestampMillis, stored) -> {
+            Buffer entry =
+                    Buffer.buffer(StoredRecord.PREFIX_BYTES + stored.remaining())
+                            .appendLong(timestampMillis)
+                            .appendLong(
+                                    baseOffset.isPresent()
+                                            ? baseOffset.getAsLong() + offset
+                                            : StoredRecord.NO_OFFSET);
+            if (!EntryHeader.isRecord(stored)) {
+                entry.appendByte((byte) 0);
+            }
+            return append(entry, stored, stored.position() + EntryHeader.length(offset, stored));
+        };
+    }
+
+    private static Buffer append(Buffer out, ByteBuffer stored, int start) {
+        return out.setBytes(out.length(), stored.slice(start, stored.limit() - start));
     }
 
     @Override
     public boolean visit(long offset, long timestampMillis, ByteBuffer stored) {
-        int header = EntryHeader.length(offset, stored);
-        int length = stored.remaining() - header;
-        bytes += length;
+        bytes += stored.remaining() - EntryHeader.length(offset, stored);
         if (bytes > bytesMax && !payloads.isEmpty()) {
             return false;
         }
-        Buffer payload =
-                isTimed
-                        ? Buffer.buffer(Long.BYTES + length).appendLong(timestampMillis)
-                        : Buffer.buffer(length);
-        payloads.add(
-                payload.setBytes(
-                        payload.length(), stored.slice(stored.position() + header, length)));
+        payloads.add(form.copy(offset, timestampMillis, stored));
         return payloads.size() < entriesMax;
     }
 

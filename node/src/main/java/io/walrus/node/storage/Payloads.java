@@ -6,6 +6,9 @@ import java.nio.ByteBuffer;
 /** Copies payloads from Vert.x buffers, which the wire uses, to those of the log. */
 public final class Payloads {
 
+    /** A payload that has this many unused bytes before its position gets its header there. */
+    public static final int ROOM_BYTES = EntryHeader.BYTES_MAX;
+
     private Payloads() {}
 
     /**

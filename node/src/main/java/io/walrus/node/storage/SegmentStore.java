@@ -451,7 +451,7 @@ public final class SegmentStore {
      */
     public CompletionStage<List<Buffer>> read(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
-        return read(segment, offset, entriesMax, bytesMax, false);
+        return read(segment, offset, entriesMax, bytesMax, PayloadCollector::plain);
     }
 
     /**
@@ -460,11 +460,21 @@ public final class SegmentStore {
      */
     public CompletionStage<List<Buffer>> readTimed(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
-        return read(segment, offset, entriesMax, bytesMax, true);
+        return read(segment, offset, entriesMax, bytesMax, PayloadCollector::timed);
+    }
+
+    /** As {@link #read}, each entry as a stored record; topic offsets count from {@code base}. */
+    public CompletionStage<List<Buffer>> readRecords(
+            StoredSegment segment, OptionalLong base, long offset, int entriesMax, int bytesMax) {
+        return read(segment, offset, entriesMax, bytesMax, PayloadCollector.records(base));
     }
 
     private CompletionStage<List<Buffer>> read(
-            StoredSegment segment, long offset, int entriesMax, int bytesMax, boolean isTimed) {
+            StoredSegment segment,
+            long offset,
+            int entriesMax,
+            int bytesMax,
+            PayloadCollector.Form form) {
         SegmentWriter writer = writers.get(segment);
         boolean isAtOnce =
                 options.readsMemory()
@@ -472,7 +482,7 @@ public final class SegmentStore {
                         && writer.isReadAtOnce(
                                 offset, Math.min(writer.ackedCount() - offset, entriesMax));
         return CompletableFuture.supplyAsync(
-                () -> readNow(segment, offset, entriesMax, bytesMax, isTimed),
+                () -> readNow(segment, offset, entriesMax, bytesMax, form),
                 isAtOnce ? Runnable::run : workers);
     }
 
@@ -509,13 +519,17 @@ public final class SegmentStore {
     }
 
     private List<Buffer> readNow(
-            StoredSegment segment, long offset, int entriesMax, int bytesMax, boolean isTimed) {
+            StoredSegment segment,
+            long offset,
+            int entriesMax,
+            int bytesMax,
+            PayloadCollector.Form form) {
         long end = readableCount(segment);
         long readable = Math.min((offset < end ? end : wholeCount(segment)) - offset, entriesMax);
         if (readable <= 0) {
             return List.of();
         }
-        var collector = new PayloadCollector((int) readable, bytesMax, isTimed);
+        var collector = new PayloadCollector((int) readable, bytesMax, form);
         replicas.read(segment, offset, () -> wal.visit(streamOf(segment), offset, collector));
         return collector.payloads();
     }

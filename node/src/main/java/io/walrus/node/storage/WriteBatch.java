@@ -76,7 +76,9 @@ final class WriteBatch {
             for (int i = 0; i < count; i++) {
                 all.add(
                         EntryHeader.wrap(
-                                append.request.payloads().get(i), append.request.first().plus(i)));
+                                append.request.payloads().get(i),
+                                append.request.first().plus(i),
+                                append.request.isRecords()));
             }
         }
         return all;

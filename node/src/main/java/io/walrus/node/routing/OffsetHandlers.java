@@ -1,0 +1,119 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.SegmentReader;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+
+/** Answers LOCATE, OFFSETOF and OFFSETS, which convert between places and topic offsets. */
+final class OffsetHandlers {
+
+    private final RequestForwarder forwarder;
+    private final MetadataService metadata;
+    private final SegmentReader reads;
+
+    OffsetHandlers(RequestForwarder forwarder, MetadataService metadata, SegmentReader reads) {
+        this.forwarder = forwarder;
+        this.metadata = metadata;
+        this.reads = reads;
+    }
+
+    void locate(TopicMetadata topic, RecordCommand.Locate locate, RoutedRequest request) {
+        long wanted = locate.topicOffset();
+        long start = TopicOffsets.startOf(topic);
+        if (wanted < start) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.GONE,
+                                    "offset %d of %s was removed; the oldest remaining offset is %d"
+                                            .formatted(wanted, topic.name(), start)));
+            return;
+        }
+        Optional<CursorPosition> found = TopicOffsets.placeOf(metadata.view(), topic, wanted);
+        if (found.isEmpty()) {
+            forwarder.answer(request, TopicOffsets.unknown(topic));
+            return;
+        }
+        CursorPosition place = found.get();
+        if (place.segment() < topic.lastSegment().number()) {
+            request.answer().accept(new Reply.Place(place.segment(), place.offset()));
+            return;
+        }
+        atEnd(
+                topic,
+                request,
+                count ->
+                        place.offset() <= count
+                                ? new Reply.Place(place.segment(), place.offset())
+                                : new Reply.Err(
+                                        ErrorCode.BAD_REQUEST,
+                                        "the offset must not be beyond the end of %s, which is %d, got %d"
+                                                .formatted(
+                                                        topic.name(),
+                                                        wanted - place.offset() + count,
+                                                        wanted)));
+    }
+
+    void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf place, RoutedRequest request) {
+        OptionalLong base = TopicOffsets.baseOf(metadata.view(), topic, place.segment());
+        if (base.isPresent()) {
+            request.answer()
+                    .accept(
+                            json(
+                                    new JsonObject()
+                                            .put("offset", base.getAsLong() + place.offset())));
+        } else if (topic.isRemoved(place.segment())) {
+            request.answer().accept(SegmentReader.removed(topic, place.segment()));
+        } else if (topic.segment(place.segment()).isEmpty()) {
+            forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
+        } else {
+            forwarder.answer(request, TopicOffsets.unknown(topic));
+        }
+    }
+
+    void offsets(TopicMetadata topic, RecordCommand.Offsets offsets, RoutedRequest request) {
+        int last = topic.lastSegment().number();
+        OptionalLong base = TopicOffsets.baseOf(metadata.view(), topic, last);
+        if (base.isEmpty()) {
+            forwarder.answer(request, TopicOffsets.unknown(topic));
+            return;
+        }
+        atEnd(
+                topic,
+                request,
+                count ->
+                        json(
+                                new JsonObject()
+                                        .put("start", TopicOffsets.startOf(topic))
+                                        .put("end", base.getAsLong() + count)));
+    }
+
+    /** Only the holder of the lease knows that the topic does not continue in a later segment. */
+    private void atEnd(
+            TopicMetadata topic, RoutedRequest request, Function<Long, Reply> replyToCount) {
+        SegmentMetadata last = topic.lastSegment();
+        forwarder.toLeader(
+                request,
+                topic,
+                () ->
+                        forwarder.answer(
+                                request,
+                                reads.endHere(StoredSegment.of(topic, last.number()), last),
+                                replyToCount));
+    }
+
+    private static Reply json(JsonObject object) {
+        return new Reply.Json(object.encode());
+    }
+}
