@@ -105,10 +105,24 @@ public final class MappedFileIo implements UnbufferedFileIo {
         requireOpen();
         if (readable == null) {
             try (DiskFile reading = disk.openReadOnly(handle.path())) {
-                readable = reading.mapReadOnly(reading.size());
+                readable = mapWhole(reading);
             }
         }
         return readable;
+    }
+
+    /** Another thread may trim the unused end of a finished file after its size was read. */
+    private static MappedRegion mapWhole(DiskFile file) throws IOException {
+        long size = file.size();
+        try {
+            return file.mapReadOnly(size);
+        } catch (IOException failed) {
+            long trimmed = file.size();
+            if (trimmed >= size) {
+                throw failed;
+            }
+            return file.mapReadOnly(trimmed);
+        }
     }
 
     private void requireOpen() throws NoSuchFileException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.wal.LogOnDisk;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -296,5 +297,19 @@ final class BufferedFileIoTest {
         assertThat(kept.get(FRAME_BYTES - 1)).isEqualTo((byte) 'a');
         assertThat(window.load(0, FRAME_BYTES)).isTrue();
         assertThat(window.keep(0, 1).get(0)).isEqualTo((byte) 'a');
+    }
+
+    @Test
+    void fileThatIsTrimmedWhileItIsMappedCanBeRead() throws IOException {
+        append('a');
+        bytes.release();
+        disk.onCall(
+                (call, path) -> {
+                    if (call == DiskCall.MAP) {
+                        disk.truncate(path, FRAME_BYTES);
+                    }
+                });
+
+        assertThat(mapped.header().get(0)).isEqualTo((byte) 'a');
     }
 }
