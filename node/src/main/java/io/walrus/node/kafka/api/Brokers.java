@@ -1,0 +1,83 @@
+package io.walrus.node.kafka.api;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Node;
+
+/**
+ * The cluster as Kafka clients see it. A broker is a live node that has a Kafka address, and its id
+ * is the node's id. Any thread may call.
+ */
+public final class Brokers {
+
+    private final Node self;
+    private final Supplier<Set<Integer>> liveNodes;
+
+    /**
+     * @param self this node with its advertised address
+     */
+    public Brokers(Node self, Supplier<Set<Integer>> liveNodes) {
+        this.self = self;
+        this.liveNodes = liveNodes;
+    }
+
+    public Node self() {
+        return self;
+    }
+
+    /** Returns the brokers in the order of their ids. This node is always among them. */
+    public List<Node> all(ClusterMetadata view) {
+        Set<Integer> live = liveNodes.get();
+        var brokers = new ArrayList<Node>();
+        for (int id : view.nodes().keySet()) {
+            if (id == self.id()) {
+                brokers.add(self);
+            } else if (live.contains(id)) {
+                published(view, id).ifPresent(brokers::add);
+            }
+        }
+        return brokers.isEmpty() ? List.of(self) : brokers;
+    }
+
+    /** Returns the broker that clients should use for a partition; see the other overload. */
+    public Optional<Node> leader(ClusterMetadata view, TopicMetadata partition) {
+        return leader(all(view), partition);
+    }
+
+    /**
+     * Returns the broker that clients should use for a partition, or empty while it has no open
+     * segment. This is the leader of that segment. If the leader is not a broker, another node
+     * takes its place and forwards the requests.
+     */
+    public static Optional<Node> leader(List<Node> brokers, TopicMetadata partition) {
+        Optional<SegmentMetadata> open = partition.openSegment();
+        if (open.isEmpty()) {
+            return Optional.empty();
+        }
+        for (Node broker : brokers) {
+            if (broker.id() == open.get().leaderNode()) {
+                return Optional.of(broker);
+            }
+        }
+        return Optional.of(brokers.get(Math.floorMod(partition.name().hashCode(), brokers.size())));
+    }
+
+    /** Returns the leader epoch of a partition, which is the epoch of its newest segment. */
+    public static int leaderEpoch(TopicMetadata partition) {
+        return leaderEpoch(partition.lastSegment());
+    }
+
+    public static int leaderEpoch(SegmentMetadata segment) {
+        return (int) Math.min(segment.epoch(), Integer.MAX_VALUE);
+    }
+
+    private static Optional<Node> published(ClusterMetadata view, int id) {
+        return Optional.empty();
+    }
+}

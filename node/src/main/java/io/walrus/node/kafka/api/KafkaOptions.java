@@ -1,0 +1,17 @@
+package io.walrus.node.kafka.api;
+
+import io.walrus.node.protocol.ProtocolOptions;
+
+/**
+ * The settings of the Kafka listener.
+ *
+ * @param connections the address and the limits, which are those of the native port
+ * @param rpcTimeoutMillis how long a request waits for a leader or for another node
+ * @param createsTopics whether a Metadata request may create the topics that it names
+ * @param partitions the number of partitions of a topic that is created without a number
+ */
+public record KafkaOptions(
+        ProtocolOptions connections,
+        long rpcTimeoutMillis,
+        boolean createsTopics,
+        int partitions) {}

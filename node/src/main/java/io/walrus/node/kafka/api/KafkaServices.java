@@ -1,0 +1,40 @@
+package io.walrus.node.kafka.api;
+
+import io.vertx.core.Vertx;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.Router;
+import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Scheduler;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The parts of the node that handlers use. There is one instance per node.
+ *
+ * @param self this node's identity in leases and seals
+ * @param gate reports whether this node holds the lease of a segment
+ */
+public record KafkaServices(
+        Vertx vertx,
+        LeaseHolder self,
+        DataPlane plane,
+        MetadataService metadata,
+        Supplier<Set<Integer>> liveNodes,
+        Scheduler scheduler,
+        NodeMemory memory,
+        WriteGate gate,
+        KafkaOptions options,
+        KafkaTopics topics,
+        Brokers brokers) {
+
+    public int nodeId() {
+        return self.nodeId();
+    }
+
+    public Router router() {
+        return plane.router();
+    }
+}
