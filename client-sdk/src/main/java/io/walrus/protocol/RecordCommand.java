@@ -46,6 +46,18 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /**
+     * Consumes entries at the shared cursor like {@link Command.GetBatch}, but returns each as a
+     * {@link StoredRecord}, together with the place after the last one.
+     */
+    record Get(String topic, int maxEntries, int maxBytes) implements RecordCommand {
+        public Get {
+            TopicName.check(topic);
+            Range.count(maxEntries);
+            Range.bytes(maxBytes);
+        }
+    }
+
     /** Returns the place of the entry with a topic offset, which may be the end of the topic. */
     record Locate(String topic, long topicOffset) implements RecordCommand {
         public Locate {

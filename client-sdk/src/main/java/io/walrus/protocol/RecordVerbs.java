@@ -44,6 +44,17 @@ final class RecordVerbs {
                                     .number(read.offset())
                                     .number(read.maxBytes()));
 
+    static final VerbRow<RecordCommand.Get> GETR =
+            new VerbRow<>(
+                    RecordCommand.Get.class,
+                    Effect.ONCE,
+                    Group.SHARED_CURSOR,
+                    Access.READ,
+                    ReplyForm.BATCH,
+                    "GETR <topic> <maxEntries> <maxBytes>",
+                    in -> new RecordCommand.Get(in.name(), in.integer(), in.integer()),
+                    (get, out) -> out.number(get.maxEntries()).number(get.maxBytes()));
+
     static final VerbRow<RecordCommand.Locate> LOCATE =
             new VerbRow<>(
                     RecordCommand.Locate.class,

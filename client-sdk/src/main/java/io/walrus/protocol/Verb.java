@@ -405,6 +405,7 @@ public enum Verb {
 
     APPENDR(RecordVerbs.APPENDR),
     READR(RecordVerbs.READR),
+    GETR(RecordVerbs.GETR),
     LOCATE(RecordVerbs.LOCATE),
     OFFSETOF(RecordVerbs.OFFSETOF),
     OFFSETS(RecordVerbs.OFFSETS),

@@ -132,6 +132,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return records.take().maxBytes();
+        } else if (command instanceof RecordCommand.Get get) {
+            return get.maxBytes();
         } else if (command instanceof Command.GetBatch get) {
             return get.maxBytes();
         } else if (command instanceof Command.GetCounted get) {
@@ -157,6 +159,8 @@ public final class ReplyMemory {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
+        } else if (command instanceof RecordCommand.Get get) {
+            return new RecordCommand.Get(get.topic(), get.maxEntries(), bytes);
         } else if (command instanceof Command.GetBatch get) {
             return new Command.GetBatch(get.topic(), get.maxEntries(), bytes);
         } else if (command instanceof Command.GetCounted get) {

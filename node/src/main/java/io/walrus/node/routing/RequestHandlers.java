@@ -90,6 +90,7 @@ final class RequestHandlers {
         on(RecordCommand.Trim.class, RequestHandlers::refuse);
         on(RecordCommand.Partitions.class, RequestHandlers::refuse);
         on(RecordCommand.Commits.class, RequestHandlers::refuse);
+        on(RecordCommand.Get.class, RequestHandlers::refuse);
         on(RecordCommand.Producers.class, RequestHandlers::refuse);
         on(GroupCommand.TakeRecords.class, RequestHandlers::refuse);
 
