@@ -4,7 +4,10 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import java.util.concurrent.CompletionStage;
 
-/** Reads entries of one topic, on whichever node has them. */
+/**
+ * Reads entries of one topic, on whichever node has them. A group's own state is read as plain
+ * payloads, and everything else as encoded {@link io.walrus.protocol.StoredRecord}s.
+ */
 @FunctionalInterface
 public interface EntrySource {
 

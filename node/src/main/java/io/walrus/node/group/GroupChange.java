@@ -10,10 +10,17 @@ import java.util.Arrays;
  *     {@code EXEMPT} have a count here
  * @param places packed as {@link PackedPlace} does
  * @param keys of new entries, as {@link EntryKey} has them; empty if none has one
+ * @param notBeforeMillis for each entry of a {@code TAKE}, the time until which it is delayed
+ *     instead of delivered, or 0; empty if none is delayed
  */
-record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
+record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys, long[] notBeforeMillis) {
 
     private static final int[] NO_KEYS = {};
+    private static final long[] NO_DELAYS = {};
+
+    GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
+        this(kind, dueMillis, places, keys, NO_DELAYS);
+    }
 
     GroupChange(Kind kind, long dueMillis, long[] places) {
         this(kind, dueMillis, places, NO_KEYS);
@@ -36,6 +43,10 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
 
     int key(int index) {
         return keys.length == 0 ? KeyQueues.NO_KEY : keys[index];
+    }
+
+    boolean isDelayed(int index) {
+        return notBeforeMillis.length > 0 && notBeforeMillis[index] != 0;
     }
 
     /** What happens to the entries. The order is that of the stored numbers: add at the end. */
@@ -71,7 +82,8 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys) {
                 && kind == change.kind
                 && dueMillis == change.dueMillis
                 && Arrays.equals(places, change.places)
-                && Arrays.equals(keys, change.keys);
+                && Arrays.equals(keys, change.keys)
+                && Arrays.equals(notBeforeMillis, change.notBeforeMillis);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.walrus.node.group;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.group.GroupChange.Kind;
@@ -74,8 +75,10 @@ final class GroupCoordinator {
     /** Completes with the reply to any request but that for the group's state. */
     CompletionStage<Reply> answer(GroupCommand command, BooleanSupplier isConnected) {
         if (command instanceof GroupCommand.Take take) {
-            return takes.take(take, isConnected)
-                    .thenApply(some -> some.isEmpty() ? Reply.empty() : new Reply.Entries(some));
+            return takes.take(take, false, isConnected).thenApply(GroupCoordinator::taken);
+        }
+        if (command instanceof GroupCommand.TakeRecords records) {
+            return takes.take(records.take(), true, isConnected).thenApply(GroupCoordinator::taken);
         }
         if (command instanceof GroupCommand.Acknowledge ack) {
             return acknowledge(ack.receipts()).thenApply(stored -> Reply.ok());
@@ -92,6 +95,10 @@ final class GroupCoordinator {
         return redrive.run()
                 .thenApply(
                         count -> new Reply.Json(new JsonObject().put("returned", count).encode()));
+    }
+
+    private static Reply taken(List<Buffer> entries) {
+        return entries.isEmpty() ? Reply.empty() : new Reply.Entries(entries);
     }
 
     private static Reply late(List<Receipt> late) {

@@ -19,11 +19,11 @@ import java.util.concurrent.CompletionStage;
  * what follows would build on that record. The lock guards the waiting records and is not held
  * while a record is written or a stage completed.
  */
-final class GroupLog {
+public final class GroupLog {
 
     /** Appends to that segment and no other one. */
     @FunctionalInterface
-    interface Segment {
+    public interface Segment {
         /** Completes when all are stored, with the first failure otherwise. */
         CompletionStage<AppendResult> append(List<Buffer> records);
     }
@@ -47,7 +47,7 @@ final class GroupLog {
     private long bytes;
     private long snapshotBytes;
 
-    GroupLog(Segment segment) {
+    public GroupLog(Segment segment) {
         this.segment = segment;
     }
 
@@ -55,7 +55,7 @@ final class GroupLog {
      * Puts a record behind the others; {@link #flush} writes it. Completes when it is stored, and
      * with it all before.
      */
-    synchronized CompletionStage<Void> add(Buffer record) {
+    public synchronized CompletionStage<Void> add(Buffer record) {
         if (broken != null) {
             return CompletableFuture.failedFuture(broken);
         }
@@ -80,36 +80,36 @@ final class GroupLog {
     }
 
     /** Completes when all that was added so far is stored. */
-    synchronized CompletionStage<Void> stored() {
+    public synchronized CompletionStage<Void> stored() {
         return broken == null ? last : CompletableFuture.failedFuture(broken);
     }
 
     /** Bytes added so far. */
-    synchronized long bytes() {
+    public synchronized long bytes() {
         return bytes;
     }
 
     /** Says that what was added up to now is the whole state. */
-    synchronized void endSnapshot() {
+    public synchronized void endSnapshot() {
         snapshotBytes = bytes;
     }
 
     /** Bytes of the state with which the segment begins. */
-    synchronized long snapshotBytes() {
+    public synchronized long snapshotBytes() {
         return snapshotBytes;
     }
 
-    synchronized boolean isBroken() {
+    public synchronized boolean isBroken() {
         return broken != null;
     }
 
     /** The error for requests that a broken log did not take. */
-    synchronized RefusedException failure() {
+    public synchronized RefusedException failure() {
         return broken;
     }
 
     /** Writes what waits, at once or after the write in progress. */
-    void flush() {
+    public void flush() {
         if (hasWaiting()) {
             writing.request();
         }

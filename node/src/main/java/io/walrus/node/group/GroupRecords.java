@@ -21,6 +21,8 @@ import java.util.List;
  *                With a count of 0, due is the coordinator's time (EXTEND) or the group's start (SKIP)
  *  4  settings   maxDeliveries, deadLetters
  *  5  letters    topic, its id, where the next redrive starts; then for each: place of the entry, place of its letter
+ *  6  delays     a TAKE that delays entries: count, and for each entry: its not-before time or 0 - the one before;
+ *                then the fields of 3. Only a record can be delayed, so this is never written below feature level 6
  * </pre>
  *
  * <p>Each segment of the topic begins with a snapshot and as many pending entries and further
@@ -34,6 +36,7 @@ final class GroupRecords {
     static final int CHANGE = 3;
     static final int SETTINGS = 4;
     static final int LETTERS = 5;
+    static final int DELAYS = 6;
 
     /** Of {@link #PENDING} in one record, which has 230 KB at most then. */
     static final int PENDING_MAX = 8_000;
@@ -41,15 +44,15 @@ final class GroupRecords {
     private GroupRecords() {}
 
     static Buffer of(GroupChange change) {
-        Buffer out = Buffer.buffer(16 + 2 * change.places().length).appendByte((byte) CHANGE);
+        Buffer out = Buffer.buffer(16 + 2 * change.places().length);
+        if (change.notBeforeMillis().length == 0) {
+            out.appendByte((byte) CHANGE);
+        } else {
+            appendSeries(out.appendByte((byte) DELAYS), change.notBeforeMillis());
+        }
         VarBytes.append(out, change.kind().ordinal());
         VarBytes.append(out, change.dueMillis());
-        VarBytes.append(out, change.places().length);
-        long before = 0;
-        for (long place : change.places()) {
-            VarBytes.appendDifference(out, place - before);
-            before = place;
-        }
+        appendSeries(out, change.places());
         for (int key : change.keys()) {
             VarBytes.append(out, Integer.toUnsignedLong(key));
         }
@@ -59,17 +62,38 @@ final class GroupRecords {
     static GroupChange change(VarBytes.Reader in) {
         GroupChange.Kind kind = GroupChange.Kind.values()[(int) in.number()];
         long due = in.number();
-        var places = new long[(int) in.number()];
-        long before = 0;
-        for (int i = 0; i < places.length; i++) {
-            before += in.difference();
-            places[i] = before;
-        }
+        long[] places = series(in);
         var keys = new int[in.isAtEnd() ? 0 : places.length];
         for (int i = 0; i < keys.length; i++) {
             keys[i] = (int) in.number();
         }
         return new GroupChange(kind, due, places, keys);
+    }
+
+    static GroupChange delays(VarBytes.Reader in) {
+        long[] notBefore = series(in);
+        GroupChange take = change(in);
+        return new GroupChange(
+                take.kind(), take.dueMillis(), take.places(), take.keys(), notBefore);
+    }
+
+    private static void appendSeries(Buffer out, long[] numbers) {
+        VarBytes.append(out, numbers.length);
+        long before = 0;
+        for (long number : numbers) {
+            VarBytes.appendDifference(out, number - before);
+            before = number;
+        }
+    }
+
+    private static long[] series(VarBytes.Reader in) {
+        var numbers = new long[(int) in.number()];
+        long before = 0;
+        for (int i = 0; i < numbers.length; i++) {
+            before += in.difference();
+            numbers[i] = before;
+        }
+        return numbers;
     }
 
     static Buffer of(GroupSettings settings) {

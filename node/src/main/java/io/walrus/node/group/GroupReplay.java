@@ -24,6 +24,7 @@ final class GroupReplay {
             case GroupRecords.SNAPSHOT -> begin(in);
             case GroupRecords.PENDING -> addPending(in);
             case GroupRecords.CHANGE -> state.apply(GroupRecords.change(in));
+            case GroupRecords.DELAYS -> state.apply(GroupRecords.delays(in));
             case GroupRecords.SETTINGS -> state.set(GroupRecords.settings(in));
             case GroupRecords.LETTERS -> state.letters().add(GroupRecords.letters(in));
             default ->

@@ -9,12 +9,14 @@ import java.util.OptionalLong;
  *
  * @param waiting entries that no worker has: new ones, and those that were given back
  * @param blocked of these, known ones that come after others of their key
+ * @param delayed of the waiting entries, known ones whose not-before time is in the future
  * @param taken entries that workers have
  * @param overdue entries whose worker's time is up
  * @param redelivered entries not done that were delivered more than once
  * @param deadLetters entries that became dead letters and were neither sent back nor acknowledged
  * @param missed entries that were removed by retention, or lost, before a worker finished them
- * @param oldestMillis the age of the oldest entry that is not done; 0 if there is none
+ * @param oldestMillis the age of the oldest entry that is neither done nor delayed; 0 if there is
+ *     none
  * @param segment with {@code offset} the place of the first entry that is not done
  * @param byKey whether an entry comes after those before it with the same key
  */
@@ -23,6 +25,7 @@ public record GroupReport(
         String group,
         long waiting,
         long blocked,
+        long delayed,
         long taken,
         long overdue,
         long redelivered,
@@ -55,6 +58,7 @@ public record GroupReport(
                 .put("group", group)
                 .put("waiting", waiting)
                 .put("blocked", blocked)
+                .put("delayed", delayed)
                 .put("taken", taken)
                 .put("overdue", overdue)
                 .put("redelivered", redelivered)

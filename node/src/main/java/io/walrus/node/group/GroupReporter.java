@@ -43,7 +43,7 @@ final class GroupReporter {
         long missed = coordinator.store().with(state -> missed(state, topic));
         return entriesFrom(topic, next)
                 .thenCombine(
-                        age(topic, first),
+                        age(topic, PackedPlace.position(counts.firstUndelayed())),
                         (fresh, age) ->
                                 new GroupReport(
                                         topic.name(),
@@ -52,6 +52,7 @@ final class GroupReporter {
                                         coordinator
                                                 .store()
                                                 .with(state -> state.pending().blocked()),
+                                        counts.delayed(),
                                         counts.taken(),
                                         counts.overdue(),
                                         counts.redelivered(),

@@ -83,8 +83,22 @@ final class GroupState {
             start = OptionalLong.of(change.dueMillis());
         }
         for (int i = 0; i < change.places().length; i++) {
-            apply(change.kind(), change.dueMillis(), change.places()[i], change.key(i));
+            if (change.isDelayed(i)) {
+                delay(change.places()[i], change.key(i), change.notBeforeMillis()[i]);
+            } else {
+                apply(change.kind(), change.dueMillis(), change.places()[i], change.key(i));
+            }
         }
+    }
+
+    private void delay(long place, int key, long notBeforeMillis) {
+        pending.put(place, key, Math.min(notBeforeMillis, CLAIMS), 0, false);
+        next = Math.max(next, place + 1);
+    }
+
+    /** Whether a pending entry with this due time and delivery count awaits its not-before time. */
+    static boolean isDelayed(long dueMillis, int deliveries, long nowMillis) {
+        return deliveries == 0 && dueMillis > nowMillis && dueMillis <= CLAIMS;
     }
 
     private void apply(GroupChange.Kind kind, long dueMillis, long place, int key) {
@@ -147,14 +161,22 @@ final class GroupState {
     }
 
     /**
-     * Converts the deadlines to another clock, so that each keeps the time that it had left.
+     * Converts the deadlines to another clock, so that each keeps the time that it had left. A
+     * not-before time is a date rather than a duration, so it stays as it is.
      *
      * @param oldMillis the present on the clock that set the deadlines
      * @param newMillis the present on the new clock
      */
     void changeClock(long oldMillis, long newMillis) {
-        // An earlier release may have stored a deadline while its clock was far ahead.
-        pending.mapDues(due -> newMillis + Math.min(due - oldMillis, GroupCommand.HOLD_MILLIS_MAX));
+        // A release without time marks has no delayed entries, and may have stored a deadline while
+        // its clock was far ahead.
+        boolean mayHaveDelays = markedMillis.isPresent();
+        pending.mapDues(
+                (due, deliveries) ->
+                        mayHaveDelays && isDelayed(due, deliveries, oldMillis)
+                                ? due
+                                : newMillis
+                                        + Math.min(due - oldMillis, GroupCommand.HOLD_MILLIS_MAX));
         markedMillis = OptionalLong.of(newMillis);
     }
 

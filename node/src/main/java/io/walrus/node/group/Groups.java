@@ -54,7 +54,11 @@ public final class Groups {
         /** Whether this node holds the lease of an open segment at this moment. */
         boolean leads(StoredSegment own);
 
+        /** Reads plain payloads. */
         EntrySource entries(StoredTopic topic);
+
+        /** Reads encoded stored records. */
+        EntrySource records(StoredTopic topic);
 
         /** How many entries a segment has. */
         CompletionStage<Long> endOf(SegmentId segment);
@@ -212,7 +216,7 @@ public final class Groups {
                 group,
                 store,
                 metadata::view,
-                new CheckedEntries(node, metadata, group.topic()),
+                new CheckedEntries(node.records(group.topic()), metadata, group.topic()),
                 new NodeDeadLetters(node, metadata, group.topic().name()),
                 memory,
                 clock);
@@ -257,7 +261,8 @@ public final class Groups {
     }
 
     /** Completes with the first failure, or with the last result if there is none. */
-    static CompletionStage<AppendResult> append(Node node, String topic, AppendRequest request) {
+    public static CompletionStage<AppendResult> append(
+            Node node, String topic, AppendRequest request) {
         var done = new CompletableFuture<AppendResult>();
         var left = new int[] {request.count()};
         node.append(

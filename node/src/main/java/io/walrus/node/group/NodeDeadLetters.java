@@ -81,6 +81,6 @@ final class NodeDeadLetters implements DeadLetters {
 
     @Override
     public EntrySource of(StoredTopic topic) {
-        return new CheckedEntries(node, metadata, topic);
+        return new CheckedEntries(node.records(topic), metadata, topic);
     }
 }

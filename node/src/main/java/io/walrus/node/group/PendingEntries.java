@@ -1,12 +1,13 @@
 package io.walrus.node.group;
 
 import java.util.Arrays;
-import java.util.function.LongUnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * The entries of a group that were delivered and are not done: for each place when it is due again,
  * and how often it was delivered. In a group that is in order by key also those that wait for an
- * earlier one of their key; they are not due before that is gone.
+ * earlier one of their key; they are not due before that is gone. A delayed entry is here too, with
+ * no deliveries, and is due at its not-before time.
  *
  * <p>One row for each entry in arrays of numbers, found by a hash table and kept in the order of
  * their time by a binary heap. An entry takes 36 to 72 bytes, with a key 56 to 112; the arrays
@@ -18,6 +19,12 @@ final class PendingEntries {
     @FunctionalInterface
     interface Visitor {
         void see(long place, long dueMillis, int deliveries, boolean isHeld);
+    }
+
+    /** Computes a new due time. */
+    @FunctionalInterface
+    interface DueMapping {
+        long apply(long dueMillis, int deliveries);
     }
 
     /** When an entry is due that waits for another one. */
@@ -131,19 +138,23 @@ final class PendingEntries {
     }
 
     /** Changes the due time of every entry that is not blocked. */
-    void mapDues(LongUnaryOperator mapping) {
+    void mapDues(DueMapping mapping) {
         for (int row = 0; row < size; row++) {
-            dues[row] = dues[row] == BLOCKED ? BLOCKED : mapping.applyAsLong(dues[row]);
+            dues[row] =
+                    dues[row] == BLOCKED
+                            ? BLOCKED
+                            : mapping.apply(dues[row], Math.abs(deliveries[row]));
         }
         for (int index = size / 2 - 1; index >= 0; index--) {
             siftDown(index, size);
         }
     }
 
-    /** The latest due time of an entry that is not blocked. Looks at every entry. */
+    /** The latest due time of a delivered entry that is not blocked. Looks at every entry. */
     long lastDueMillis() {
-        return Arrays.stream(dues, 0, size)
-                .filter(due -> due != BLOCKED)
+        return IntStream.range(0, size)
+                .filter(row -> deliveries[row] != 0 && dues[row] != BLOCKED)
+                .mapToLong(row -> dues[row])
                 .max()
                 .orElse(Long.MIN_VALUE);
     }

@@ -3,6 +3,8 @@ package io.walrus.node.group;
 import io.walrus.client.DeadLetter;
 import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,12 +80,23 @@ final class PendingReader {
             long place = entryByLetter.get(letter.place());
             DeadLetter.read(letter.payload())
                     .ifPresentOrElse(
-                            read -> all.entries().add(new PlacedEntry(place, read.payload())),
+                            read ->
+                                    all.entries()
+                                            .add(
+                                                    new PlacedEntry(
+                                                            place,
+                                                            new StoredRecord(
+                                                                            letter.stored()
+                                                                                    .getLong(0),
+                                                                            StoredRecord.NO_OFFSET,
+                                                                            TopicRecord.of(
+                                                                                    read.payload()))
+                                                                    .encode())),
                             () -> all.gone().add(place));
         }
         long bytes = all.bytes();
         for (PlacedEntry entry : others.entries()) {
-            bytes += entry.payload().length();
+            bytes += entry.bytes();
             if (bytes <= bytesMax || all.entries().isEmpty()) {
                 all.entries().add(entry);
             }

@@ -1,6 +1,5 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SerialTask;
@@ -32,7 +31,7 @@ final class PlaceReader {
         static final Found NOTHING = new Found(List.of(), List.of(), List.of());
 
         long bytes() {
-            return entries.stream().mapToLong(entry -> entry.payload().length()).sum();
+            return entries.stream().mapToLong(PlacedEntry::bytes).sum();
         }
 
         /** The number of places in all lists. */
@@ -126,21 +125,31 @@ final class PlaceReader {
 
     private void collect(ReadResult result, boolean isSpan) {
         long first = places[next];
-        if (PackedPlace.of(result.from()) > first) {
-            moveRestOfSegment(found.gone());
+        long start = PackedPlace.of(result.from());
+        if (start > first) {
+            // A trimmed topic may start inside this segment.
+            do {
+                found.gone().add(places[next++]);
+            } while (follows(next) && places[next] < start);
         } else if (result.entries().isEmpty()) {
             moveRestOfSegment(found.unreadable());
         } else {
             do {
-                Buffer payload = result.entries().get((int) (places[next] - first));
-                largestBytes = Math.max(largestBytes, Math.max(1, payload.length()));
-                if (payload.length() > bytesLeft && !found.entries().isEmpty()) {
+                var entry =
+                        new PlacedEntry(
+                                places[next], result.entries().get((int) (places[next] - first)));
+                largestBytes = Math.max(largestBytes, Math.max(1, entry.bytes()));
+                if (entry.bytes() > bytesLeft && !found.entries().isEmpty()) {
                     return;
                 }
-                bytesLeft -= payload.length();
+                bytesLeft -= entry.bytes();
                 // A slice of another node's reply would keep the unwanted entries alive.
                 found.entries()
-                        .add(new PlacedEntry(places[next++], isSpan ? payload.copy() : payload));
+                        .add(
+                                isSpan
+                                        ? new PlacedEntry(entry.place(), entry.stored().copy())
+                                        : entry);
+                next++;
             } while (follows(next) && places[next] - first < result.entries().size());
         }
     }

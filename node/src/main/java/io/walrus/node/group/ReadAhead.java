@@ -2,6 +2,8 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,12 +21,18 @@ final class ReadAhead {
     private static final long RESERVED_BYTES =
             EntrySource.BYTES_MAX + (long) EntrySource.ENTRIES_MAX * ENTRY_OVERHEAD_BYTES;
 
-    /** A search for a free key reads at least this much, however little the worker asks for. */
+    /**
+     * A search for a deliverable entry reads at least this much, however little the worker asks
+     * for.
+     */
     private static final int SEARCH_BYTES_MIN = 64 << 10;
 
     private final StoredState store;
     private final EntrySource source;
     private final GroupMemory memory;
+
+    /** Whether the last read found entries with a not-before time. */
+    private volatile boolean hasDelays;
 
     ReadAhead(StoredState store, EntrySource source, GroupMemory memory) {
         this.store = store;
@@ -37,9 +45,10 @@ final class ReadAhead {
      * the group has no room for it. The result may exceed both limits.
      */
     CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
+        int sought = hasDelays ? EntrySource.ENTRIES_MAX : wanted;
         int room =
                 store.with(
-                        state -> memory.mayGrow(state.pending().bytes()) ? state.room(wanted) : 0);
+                        state -> memory.mayGrow(state.pending().bytes()) ? state.room(sought) : 0);
         long next = store.with(GroupState::next);
         boolean isByKey = store.with(GroupState::isByKey);
         if (room == 0) {
@@ -52,7 +61,8 @@ final class ReadAhead {
         }
         memory.release(this);
         if (!memory.readAhead().tryReserve(RESERVED_BYTES)) {
-            int bytes = isByKey ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
+            int bytes =
+                    isByKey || hasDelays ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
             return read(next, Math.min(room, EntrySource.ENTRIES_MAX), bytes, isByKey);
         }
         return read(next, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, isByKey)
@@ -66,15 +76,18 @@ final class ReadAhead {
                 .thenApply(found -> placed(found, isByKey));
     }
 
-    private static List<PlacedEntry> placed(ReadResult found, boolean hasKeys) {
+    private List<PlacedEntry> placed(ReadResult found, boolean hasKeys) {
         var placed = new ArrayList<PlacedEntry>(found.entries().size());
-        for (Buffer payload : found.entries()) {
-            placed.add(
-                    new PlacedEntry(
-                            PackedPlace.of(found.from()) + placed.size(),
-                            payload,
-                            hasKeys ? EntryKey.of(payload) : KeyQueues.NO_KEY));
+        long first = PackedPlace.of(found.from());
+        boolean isAnyDelayed = false;
+        for (Buffer stored : found.entries()) {
+            int key =
+                    hasKeys ? EntryKey.of(StoredRecord.decode(stored).record()) : KeyQueues.NO_KEY;
+            var entry = new PlacedEntry(first + placed.size(), stored, key);
+            isAnyDelayed |= entry.notBeforeMillis() != TopicRecord.NO_TIME;
+            placed.add(entry);
         }
+        hasDelays = isAnyDelayed;
         return placed;
     }
 
@@ -83,7 +96,7 @@ final class ReadAhead {
         long bytes = 0;
         if (entries.size() > 1) {
             for (PlacedEntry entry : entries) {
-                bytes += ENTRY_OVERHEAD_BYTES + entry.payload().length();
+                bytes += ENTRY_OVERHEAD_BYTES + entry.stored().length();
             }
             // A full batch may be part of a longer reply from another node, which it keeps alive.
             bytes = entries.size() == EntrySource.ENTRIES_MAX ? RESERVED_BYTES : bytes;

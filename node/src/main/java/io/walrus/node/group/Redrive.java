@@ -6,6 +6,7 @@ import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TopicRecord;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +132,9 @@ final class Redrive {
                 clockMillis.getAsLong(),
                 own.stream().mapToLong(Redrive::placeOf).toArray(),
                 isByKey
-                        ? own.stream().mapToInt(letter -> EntryKey.of(letter.payload())).toArray()
+                        ? own.stream()
+                                .mapToInt(letter -> EntryKey.of(TopicRecord.of(letter.payload())))
+                                .toArray()
                         : new int[0]);
     }
 
@@ -140,7 +143,7 @@ final class Redrive {
         var own = new LinkedHashMap<Long, DeadLetter>();
         for (int i = 0; i < found.entries().size(); i++) {
             long at = PackedPlace.of(found.from()) + i;
-            DeadLetter.read(found.entries().get(i))
+            DeadLetter.read(new PlacedEntry(at, found.entries().get(i)).payload())
                     .filter(letter -> letter.topicId() == group.topic().id())
                     .filter(letter -> letter.group().equals(group.name()))
                     .filter(letter -> letter.groupId() == group.id() || letter.groupId() == 0)

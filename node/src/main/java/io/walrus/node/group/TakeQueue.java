@@ -6,7 +6,6 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Receipt;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -38,17 +37,19 @@ final class TakeQueue {
     /**
      * A request that waits for its turn.
      *
+     * @param asRecords whether it asks for stored records instead of plain payloads
      * @param isConnected whether its client still waits for the reply
      * @param answer completes with the entries behind their receipts
      */
     private record Waiting(
             GroupCommand.Take take,
+            boolean asRecords,
             BooleanSupplier isConnected,
             CompletableFuture<List<Buffer>> answer,
             int repeats) {
 
         Waiting repeated(int count) {
-            return new Waiting(take, isConnected, answer, count);
+            return new Waiting(take, asRecords, isConnected, answer, count);
         }
 
         int bytesMax() {
@@ -84,8 +85,9 @@ final class TakeQueue {
     }
 
     /** Completes with the entries, none if there are none now. */
-    CompletionStage<List<Buffer>> take(GroupCommand.Take take, BooleanSupplier isConnected) {
-        var waiting = new Waiting(take, isConnected, new CompletableFuture<>(), 0);
+    CompletionStage<List<Buffer>> take(
+            GroupCommand.Take take, boolean asRecords, BooleanSupplier isConnected) {
+        var waiting = new Waiting(take, asRecords, isConnected, new CompletableFuture<>(), 0);
         synchronized (this) {
             queue.add(waiting);
         }
@@ -205,7 +207,7 @@ final class TakeQueue {
     }
 
     private void deliver(Claim claim, Found due, List<PlacedEntry> fresh, Waiting waiting) {
-        long until = clock.millis() + waiting.take().holdMillis();
+        long now = clock.millis();
         var entries = new ArrayList<Buffer>();
         var handouts = new Handout[1];
         CompletionStage<Void> stored =
@@ -216,17 +218,17 @@ final class TakeQueue {
                                     due.gone().stream()
                                             .filter(place -> state.isClaimed(place, claim.number()))
                                             .toList());
-                            Handout handout = handOut(state, claim, due, fresh, waiting.take());
+                            var handout =
+                                    new Handout(state, waiting.take(), waiting.asRecords(), now);
+                            offer(handout, state, claim, due, fresh);
                             handouts[0] = handout;
-                            CompletionStage<Void> storing = store.change(handout.change(until));
-                            for (PlacedEntry entry : handout.given()) {
-                                entries.add(receipt(state, entry.place()).with(entry.payload()));
-                            }
+                            CompletionStage<Void> storing = store.change(handout.change());
+                            entries.addAll(handout.reply());
                             release(state, claim, due.unreadable());
                             return storing;
                         });
         if (entries.isEmpty() && !store.log().isBroken()) {
-            if (handouts[0].hasOnlyBlocked() || !due.gone().isEmpty()) {
+            if (handouts[0].hasOnlyWithheld() || !due.gone().isEmpty()) {
                 // Later entries may be deliverable.
                 serveAgain(waiting);
                 return;
@@ -266,13 +268,8 @@ final class TakeQueue {
         return false;
     }
 
-    private static Handout handOut(
-            GroupState state,
-            Claim claim,
-            Found due,
-            List<PlacedEntry> fresh,
-            GroupCommand.Take take) {
-        var handout = new Handout(state, take);
+    private static void offer(
+            Handout handout, GroupState state, Claim claim, Found due, List<PlacedEntry> fresh) {
         boolean hasRoom = true;
         for (PlacedEntry entry : due.entries()) {
             if (hasRoom && state.isClaimed(entry.place(), claim.number())) {
@@ -282,14 +279,6 @@ final class TakeQueue {
         for (int i = 0; hasRoom && i < fresh.size(); i++) {
             hasRoom = handout.offerNew(fresh.get(i));
         }
-        return handout;
-    }
-
-    private static Receipt receipt(GroupState state, long place) {
-        return new Receipt(
-                PackedPlace.segment(place),
-                PackedPlace.offset(place),
-                state.pending().deliveries(place));
     }
 
     /** Entries that were not delivered keep their turn, unless their read has failed. */

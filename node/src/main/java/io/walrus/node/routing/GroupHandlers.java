@@ -46,6 +46,19 @@ final class GroupHandlers {
                 () -> request.answer().accept(noGroup(command)));
     }
 
+    /** Answers TAKE and TAKER. One that waits for entries does so on its client's node. */
+    void take(LongTakes waiting, TopicMetadata topic, GroupCommand command, RoutedRequest request) {
+        GroupCommand.Take take =
+                command instanceof GroupCommand.TakeRecords records
+                        ? records.take()
+                        : (GroupCommand.Take) command;
+        if (take.waitMillis() > 0 && !request.isForwarded()) {
+            waiting.add(take, request);
+        } else {
+            ask(topic, command, request);
+        }
+    }
+
     private void toCoordinator(
             TopicMetadata own, TopicMetadata topic, GroupCommand command, RoutedRequest request) {
         forwarder.toLeader(

@@ -70,13 +70,21 @@ final class GroupNode implements Groups.Node {
                 .isPresent();
     }
 
+    @Override
+    public EntrySource entries(StoredTopic topic) {
+        return source(topic, cursors.entries(topic));
+    }
+
+    @Override
+    public EntrySource records(StoredTopic topic) {
+        return source(topic, cursors.entries(topic, true));
+    }
+
     /**
      * A group gives up what is gone, so that is said only of what the metadata shows as lost. A
      * replica that was asked at the wrong moment may say so too, and is asked again.
      */
-    @Override
-    public EntrySource entries(StoredTopic topic) {
-        TopicEntries entries = cursors.entries(topic);
+    private EntrySource source(StoredTopic topic, TopicEntries entries) {
         return (from, entriesMax, bytesMax) ->
                 entries.readAt(from, entriesMax, bytesMax)
                         .exceptionallyCompose(

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * TAKE requests that wait until their group has an entry.
+ * TAKE and TAKER requests that wait until their group has an entry.
  *
  * <p>They wait on the node that their client asked, so that they block nothing between nodes. The
  * first of each group asks the coordinator again when the topic has new entries here, and at each
@@ -56,7 +56,7 @@ final class LongTakes {
                         count::decrementAndGet);
         // The first question does not queue: many workers get entries at the same time.
         coordinator.ask(
-                waiting.take().withoutWaiting(),
+                waiting.withoutWaiting(),
                 waiting.request(),
                 reply -> {
                     if (!waiting.isAnswered(reply)) {

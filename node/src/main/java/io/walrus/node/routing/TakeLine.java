@@ -18,10 +18,10 @@ import java.util.function.Consumer;
  */
 final class TakeLine {
 
-    /** Sends a TAKE to the coordinator, to be answered at once. */
+    /** Sends a TAKE or TAKER to the coordinator, to be answered at once. */
     @FunctionalInterface
     interface Coordinator {
-        void ask(GroupCommand.Take take, RoutedRequest request, Consumer<Reply> answer);
+        void ask(GroupCommand take, RoutedRequest request, Consumer<Reply> answer);
     }
 
     /**
@@ -32,6 +32,13 @@ final class TakeLine {
      */
     record Waiting(
             GroupCommand.Take take, RoutedRequest request, BooleanSupplier isOver, Runnable ended) {
+
+        /** The request for the coordinator, with the verb that the client used. */
+        GroupCommand withoutWaiting() {
+            return request.command() instanceof GroupCommand.TakeRecords
+                    ? new GroupCommand.TakeRecords(take.withoutWaiting())
+                    : take.withoutWaiting();
+        }
 
         /** Passes on the reply unless it is to wait for a better one. */
         boolean isAnswered(Reply reply) {
@@ -98,7 +105,7 @@ final class TakeLine {
         }
         var asked = new CompletableFuture<Void>();
         coordinator.ask(
-                first.take().withoutWaiting(),
+                first.withoutWaiting(),
                 first.request(),
                 reply -> {
                     note(reply);

@@ -68,7 +68,9 @@ class GroupStateTest {
         change(Kind.ACKNOWLEDGE, 0, 0);
 
         assertThat(state.counts(200))
-                .isEqualTo(new GroupCounts(1, 1, 1, 1, 0, PackedPlace.of(1, 1)));
+                .isEqualTo(
+                        new GroupCounts(
+                                1, 1, 1, 0, 1, 0, PackedPlace.of(1, 1), PackedPlace.of(1, 1)));
     }
 
     @Test

@@ -6,6 +6,9 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,8 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyOrderTest {
 
     private static final long FIRST = PackedPlace.of(1, 0);
-    private static final int A = EntryKey.of(new KeyedEntry("a", Buffer.buffer()).write());
-    private static final int B = EntryKey.of(new KeyedEntry("b", Buffer.buffer()).write());
+    private static final int A =
+            EntryKey.of(TopicRecord.of(new KeyedEntry("a", Buffer.buffer()).write()));
+    private static final int B =
+            EntryKey.of(TopicRecord.of(new KeyedEntry("b", Buffer.buffer()).write()));
     private static final int NONE = KeyQueues.NO_KEY;
 
     private GroupState state = newState();
@@ -188,18 +193,19 @@ class KeyOrderTest {
 
     /** Offers the next new entries, which have these keys; the offsets that the worker gets. */
     private List<Long> handOut(int entriesMax, int... keys) {
-        var take = new GroupCommand.Take("t", "g", entriesMax, 1_000, 1_000, 0);
-        var handout = new Handout(state, take);
+        var take = new GroupCommand.Take("t", "g", entriesMax, 1_000, 1_000_000, 0);
+        var handout = new Handout(state, take, false, 0);
+        Buffer stored = new StoredRecord(0, 0, TopicRecord.of(Buffer.buffer("x"))).encode();
         long place = state.next();
         for (int key : keys) {
-            if (!handout.offerNew(new PlacedEntry(place++, Buffer.buffer("x"), key))) {
+            if (!handout.offerNew(new PlacedEntry(place++, stored, key))) {
                 break;
             }
         }
-        GroupChange change = handout.change(1_000_000);
+        GroupChange change = handout.change();
         state.apply(GroupRecords.change(reader(GroupRecords.of(change))));
         var offsets = new ArrayList<Long>();
-        handout.given().forEach(entry -> offsets.add(PackedPlace.offset(entry.place())));
+        handout.reply().forEach(entry -> offsets.add(Receipt.of(entry).offset()));
         assertThat(change.places().length)
                 .isEqualTo(
                         PackedPlace.offset(state.next()) - PackedPlace.offset(change.places()[0]));

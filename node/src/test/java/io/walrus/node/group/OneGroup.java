@@ -16,6 +16,7 @@ import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.cursor.TopicEntries;
+import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -27,13 +28,17 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,6 +86,9 @@ final class OneGroup implements Groups.Node {
     @Nullable RuntimeException readFailure;
 
     private final Map<StoredSegment, List<Buffer>> segments = new HashMap<>();
+
+    /** The records among the entries of {@link #segments}, by the buffer that has their payload. */
+    private final Map<Buffer, TopicRecord> records = new IdentityHashMap<>();
 
     OneGroup() {
         apply(new MetadataCommand.FoundCluster("cluster", 1, 1));
@@ -140,6 +148,18 @@ final class OneGroup implements Groups.Node {
         for (String entry : entries) {
             segment(topic("t"), topic("t").lastSegment().number()).add(Buffer.buffer(entry));
         }
+    }
+
+    void put(TopicRecord... added) {
+        for (TopicRecord record : added) {
+            segment(topic("t"), topic("t").lastSegment().number()).add(payloadOf(record));
+        }
+    }
+
+    private Buffer payloadOf(TopicRecord record) {
+        Buffer payload = record.payload().copy();
+        records.put(payload, record);
+        return payload;
     }
 
     /** Seals the open segment of the group's topic, so that the state must be read back. */
@@ -252,7 +272,8 @@ final class OneGroup implements Groups.Node {
         for (ByteBuffer payload : request.payloads()) {
             var bytes = new byte[payload.remaining()];
             payload.duplicate().get(bytes);
-            entries.add(Buffer.buffer(bytes));
+            Buffer entry = Buffer.buffer(bytes);
+            entries.add(request.isRecords() ? payloadOf(RecordFormat.decode(entry)) : entry);
         }
         if (name.equals(slowTopic)) {
             delayedAnswers.add(() -> listener.settled(request.count(), stored));
@@ -280,9 +301,18 @@ final class OneGroup implements Groups.Node {
                 && topic(own.topic().name()).lastSegment().number() == own.number();
     }
 
-    /** Finds the segment by the topic's name, as the node does. */
     @Override
     public EntrySource entries(StoredTopic topic) {
+        return source(topic, false);
+    }
+
+    @Override
+    public EntrySource records(StoredTopic topic) {
+        return source(topic, true);
+    }
+
+    /** Finds the segment by the topic's name, as the node does. */
+    private EntrySource source(StoredTopic topic, boolean asRecords) {
         return (place, entriesMax, bytesMax) -> {
             if (readFailure != null) {
                 return CompletableFuture.failedStage(readFailure);
@@ -305,7 +335,14 @@ final class OneGroup implements Groups.Node {
                     break;
                 }
                 bytes += all.get(at).length();
-                found.add(all.get(at));
+                TopicRecord record = records.getOrDefault(all.get(at), TopicRecord.of(all.get(at)));
+                long offset =
+                        TopicOffsets.baseOf(metadata.view(), known, from.segment()).orElseThrow()
+                                + at;
+                found.add(
+                        asRecords
+                                ? new StoredRecord(appendedMillis, offset, record).encode()
+                                : all.get(at));
             }
             bytesRead += bytes;
             readCount++;

@@ -33,8 +33,8 @@ class MetricNamesTest {
                                 List.of(new CursorLag("t", CursorLag.SHARED, 1, 0, 7)),
                                 List.of(
                                         new GroupReport(
-                                                "t", "g", 1, 0, 2, 3, 4, 5, 0, 6, 1, 0, 9, "dead",
-                                                false))))
+                                                "t", "g", 1, 0, 0, 2, 3, 4, 5, 0, 6, 1, 0, 9,
+                                                "dead", false))))
                 .results()
                 .forEach(type -> served.put(type.group(1), type.group(2)));
         Map<String, String> declared = new HashMap<>();
