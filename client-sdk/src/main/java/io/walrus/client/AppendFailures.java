@@ -36,7 +36,14 @@ final class AppendFailures {
             case CANNOT_CONNECT -> givesUpConnecting;
             case REFUSED ->
                     switch (failure.errorCode().orElseThrow()) {
-                        case NO_LEADER, STOPPING, TIMED_OUT, BUSY, UNKNOWN, INTERNAL -> false;
+                        case NO_LEADER,
+                                STOPPING,
+                                TIMED_OUT,
+                                BUSY,
+                                UNKNOWN,
+                                INTERNAL,
+                                OUT_OF_ORDER ->
+                                false;
                         default -> true;
                     };
             default -> true;

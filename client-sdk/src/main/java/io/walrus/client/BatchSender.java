@@ -3,7 +3,7 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -22,7 +22,7 @@ final class BatchSender {
         TAKES_SINGLES
     }
 
-    private record Held(List<Buffer> entries, Promise<Void> done) {}
+    private record Held(List<TopicRecord> entries, Promise<Void> done) {}
 
     private final WalrusClient client;
     private final String topic;
@@ -35,7 +35,7 @@ final class BatchSender {
     }
 
     /** Completes when all of them are stored; fails with what the server, or the client, said. */
-    synchronized Future<Void> send(List<Buffer> entries) {
+    synchronized Future<Void> send(List<TopicRecord> entries) {
         if (known == Known.ASKED) {
             Promise<Void> done = Promise.promise();
             held.add(new Held(entries, done));
@@ -45,16 +45,17 @@ final class BatchSender {
             return oneByOne(entries);
         }
         if (known == Known.TAKES_BATCHES) {
-            return client.appendBatch(topic, entries).mapEmpty();
+            return client.appendRecords(topic, entries).mapEmpty();
         }
         known = Known.ASKED;
-        return client.appendBatch(topic, entries)
+        return client.appendRecords(topic, entries)
                 .<Void>mapEmpty()
                 .transform(answer -> onFirstAnswer(entries, answer));
     }
 
-    private Future<Void> onFirstAnswer(List<Buffer> entries, AsyncResult<Void> answer) {
-        if (UnsupportedVerb.isCauseOf(answer.cause())) {
+    private Future<Void> onFirstAnswer(List<TopicRecord> entries, AsyncResult<Void> answer) {
+        if (UnsupportedVerb.isCauseOf(answer.cause())
+                && entries.stream().allMatch(TopicRecord::isPlain)) {
             return goOn(Known.TAKES_SINGLES, entries);
         }
         if (answer.succeeded()) {
@@ -65,7 +66,7 @@ final class BatchSender {
     }
 
     /** Sends again what the server could not take, and then what waited. */
-    private synchronized Future<Void> goOn(Known found, List<Buffer> again) {
+    private synchronized Future<Void> goOn(Known found, List<TopicRecord> again) {
         known = found;
         Future<Void> sentAgain = again.isEmpty() ? Future.succeededFuture() : oneByOne(again);
         for (Held next = held.poll(); next != null; next = held.poll()) {
@@ -85,11 +86,16 @@ final class BatchSender {
         refused.forEach(batch -> batch.done().fail(cause));
     }
 
-    private Future<Void> oneByOne(List<Buffer> entries) {
+    private Future<Void> oneByOne(List<TopicRecord> entries) {
         if (entries.size() == 1) {
-            return client.put(topic, entries.get(0));
+            return sendOne(entries.get(0));
         }
-        return Future.join(entries.stream().map(entry -> client.put(topic, entry)).toList())
-                .mapEmpty();
+        return Future.join(entries.stream().map(this::sendOne).toList()).mapEmpty();
+    }
+
+    private Future<Void> sendOne(TopicRecord record) {
+        return record.isPlain()
+                ? client.put(topic, record.payload())
+                : client.appendRecord(topic, record).mapEmpty();
     }
 }

@@ -67,6 +67,9 @@ final class BatchSource {
 
     /** Where a reader with these options begins. */
     Future<Place> start(TopicReaderOptions options) {
+        if (options.getStartTime().isEmpty() && options.getStartOffset().isPresent()) {
+            return client.locate(topic, options.getStartOffset().getAsLong());
+        }
         return options.getStartTime()
                 .map(
                         time ->

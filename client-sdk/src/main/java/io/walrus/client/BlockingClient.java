@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.TopicRecord;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,56 @@ public final class BlockingClient {
      */
     public Place appendBatch(String topic, List<Buffer> payloads) {
         return await(() -> client.appendBatch(topic, payloads));
+    }
+
+    /** Appends a record. See {@link WalrusClient#appendRecord}. */
+    public RecordPlace appendRecord(String topic, TopicRecord record) {
+        return await(() -> client.appendRecord(topic, record));
+    }
+
+    /** Appends records. See {@link WalrusClient#appendRecords}. */
+    public List<RecordPlace> appendRecords(String topic, List<TopicRecord> records) {
+        return await(() -> client.appendRecords(topic, records));
+    }
+
+    /** Reads entries with their keys and headers. See {@link WalrusClient#readRecords}. */
+    public EntryBatch readRecords(String topic, Place from, int bytesMax) {
+        return await(() -> client.readRecords(topic, from, bytesMax));
+    }
+
+    /** Returns the retained topic offsets. See {@link WalrusClient#offsets}. */
+    public OffsetRange offsets(String topic) {
+        return await(() -> client.offsets(topic));
+    }
+
+    /** Returns the topic offset of a place. See {@link WalrusClient#topicOffset(String, Place)}. */
+    public long topicOffset(String topic, Place place) {
+        return await(() -> client.topicOffset(topic, place));
+    }
+
+    /** Returns the topic offset of a record. See {@link WalrusClient#topicOffset(RecordPlace)}. */
+    public long topicOffset(RecordPlace record) {
+        return await(() -> client.topicOffset(record));
+    }
+
+    /** Returns the place of a topic offset. See {@link WalrusClient#locate}. */
+    public Place locate(String topic, long topicOffset) {
+        return await(() -> client.locate(topic, topicOffset));
+    }
+
+    /** Removes the entries before a topic offset. See {@link WalrusClient#trim}. */
+    public void trim(String topic, long topicOffset) {
+        await(() -> client.trim(topic, topicOffset));
+    }
+
+    /** Returns the number of partitions. See {@link WalrusClient#partitions}. */
+    public int partitions(String topic) {
+        return await(() -> client.partitions(topic));
+    }
+
+    /** Creates a topic or adds partitions to it. See {@link WalrusClient#setPartitions}. */
+    public void setPartitions(String topic, int count) {
+        await(() -> client.setPartitions(topic, count));
     }
 
     /** Consumes the entry at the shared cursor. See {@link WalrusClient#get}. */

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.TopicRecord;
 import java.util.Optional;
 
 /**
@@ -12,7 +13,8 @@ import java.util.Optional;
  * {"topic":"orders","topicId":12,"group":"billing","groupId":13,"segment":1,"offset":17,"deliveries":5,"why":"card refused"}
  * </pre>
  *
- * @param topic the name of the source topic
+ * @param topic the name of the source topic, or a name such as {@code orders@2} for a partition
+ *     after the first
  * @param topicId the id of the source topic, which distinguishes it from a later topic with the
  *     same name
  * @param group the name of the group whose workers could not process the entry
@@ -23,6 +25,7 @@ import java.util.Optional;
  * @param why the reason that the last worker gave, or a note that its hold expired
  * @param payload the original payload
  */
+@SuppressWarnings("exports")
 public record DeadLetter(
         String topic,
         long topicId,
@@ -36,17 +39,51 @@ public record DeadLetter(
 
     /** Encodes this dead letter as an entry for the dead-letter topic. */
     public Buffer write() {
-        var head =
-                new JsonObject()
-                        .put("topic", topic)
-                        .put("topicId", topicId)
-                        .put("group", group)
-                        .put("groupId", groupId)
-                        .put("segment", segment)
-                        .put("offset", offset)
-                        .put("deliveries", deliveries)
-                        .put("why", why);
-        return new HeadLine(head, payload).write();
+        return new HeadLine(head(), payload).write();
+    }
+
+    /**
+     * Encodes this dead letter as a record with the key, headers and timestamp of the original, and
+     * notes whether the original's value was null.
+     */
+    public TopicRecord write(TopicRecord original) {
+        JsonObject head = head();
+        if (original.value() == null) {
+            head.put("nullValue", true);
+        }
+        return new TopicRecord(
+                original.key(),
+                original.headers(),
+                original.timestampMillis(),
+                TopicRecord.NO_TIME,
+                new HeadLine(head, payload).write());
+    }
+
+    /**
+     * Returns the record that a dead letter preserves, or an empty result if the entry is not a
+     * dead letter.
+     */
+    public static Optional<TopicRecord> originalOf(TopicRecord letter) {
+        return HeadLine.of(letter.payload())
+                .filter(line -> of(line).isPresent())
+                .map(
+                        line ->
+                                letter.withValue(
+                                        Boolean.TRUE.equals(line.head().getValue("nullValue"))
+                                                ? null
+                                                : line.body()));
+    }
+
+    private JsonObject head() {
+        return new JsonObject()
+                .put("topic", topic)
+                .put("topicId", topicId)
+                .put("group", group)
+                .put("groupId", groupId)
+                .put("segment", segment)
+                .put("offset", offset)
+                .put("deliveries", deliveries)
+                .put("why", why);
     }
 
     /** Decodes a dead letter, or returns an empty result if the entry does not have this format. */

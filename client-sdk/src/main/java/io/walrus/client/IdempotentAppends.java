@@ -4,10 +4,10 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.RecordCommand;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -58,22 +58,17 @@ final class IdempotentAppends {
         this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
     }
 
-    Future<Void> put(Command.Put put) {
-        return append(put, put.topic(), List.of(put.payload())).mapEmpty();
-    }
-
-    Future<Place> append(Command.Append append) {
-        return append(append, append.topic(), List.of(append.payload()));
-    }
-
-    /** The entries lie next to each other; the place is the first one's. */
-    Future<Place> append(Command.AppendBatch batch) {
-        return append(batch, batch.topic(), batch.entries());
-    }
-
-    private Future<Place> append(Command plain, String topic, List<Buffer> entries) {
+    /**
+     * Takes a PUT, APPEND, APPENDB or unnumbered APPENDR. The entries are stored next to each
+     * other, and the place is the first one's.
+     */
+    Future<Place> append(Command.OnTopic plain) {
+        String topic = plain.topic();
         long bytes =
-                CommandWriter.bodyBytesMax(new Command.AppendNumbered(topic, 1, 0, 0, entries));
+                CommandWriter.bodyBytesMax(
+                        plain instanceof RecordCommand.Append
+                                ? plain
+                                : new Command.AppendNumbered(topic, 1, 0, 0, plain.entries()));
         if (bytes > options.getFrameBytesMax()) {
             return refuse(
                     Kind.INVALID,
@@ -94,7 +89,6 @@ final class IdempotentAppends {
         var append =
                 new PendingAppend(
                         plain,
-                        entries,
                         bytes,
                         nanoClock.getAsLong() + timeoutNanos,
                         Contexts.currentOr(eventLoop));

@@ -2,7 +2,9 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.TopicRecord;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An entry with a key, such as an order number. The format is one line of JSON, a line feed, and
@@ -16,7 +18,11 @@ import java.util.Optional;
  * <p>A group that is {@linkplain TopicGroupOptions#setOrderedByKey ordered by key} delivers entries
  * with the same key one at a time, in order. The durable event bus reads such an entry as a message
  * whose body is the payload.
+ *
+ * <p>A {@link TopicRecord} stores its key beside the payload instead, where Kafka clients see it
+ * too.
  */
+@SuppressWarnings("exports")
 public record KeyedEntry(String key, Buffer payload) {
 
     private static final String CODEC = "codec";
@@ -33,5 +39,16 @@ public record KeyedEntry(String key, Buffer payload) {
                 .filter(line -> line.head().getValue(CODEC) instanceof String)
                 .filter(line -> line.head().getValue(KEY) instanceof String)
                 .map(line -> new KeyedEntry((String) line.head().getValue(KEY), line.body()));
+    }
+
+    /**
+     * Returns the key that decides a record's partition: its own key, or else the UTF-8 bytes of
+     * the key in its value if that is a keyed entry. The result is null if it has neither.
+     */
+    public static @Nullable Buffer keyOf(TopicRecord record) {
+        Buffer value = record.value();
+        return record.key() != null || value == null
+                ? record.key()
+                : read(value).map(keyed -> Buffer.buffer(keyed.key)).orElse(null);
     }
 }

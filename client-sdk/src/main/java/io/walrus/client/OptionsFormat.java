@@ -98,6 +98,14 @@ final class OptionsFormat<O> {
                             TopicReaderOptions::setStart,
                             OptionsFormat::place)
                     .with(
+                            "startOffset",
+                            options ->
+                                    options.getStartOffset().isPresent()
+                                            ? options.getStartOffset().getAsLong()
+                                            : null,
+                            TopicReaderOptions::setStartOffset,
+                            OptionsFormat::whole)
+                    .with(
                             "startTime",
                             options -> options.getStartTime().map(Instant::toString).orElse(null),
                             TopicReaderOptions::setStartTime,
@@ -181,6 +189,15 @@ final class OptionsFormat<O> {
                             options -> json(options.getStart()),
                             TopicGroupOptions::setStart,
                             OptionsFormat::place)
+                    .with(
+                            "startingAtEnd",
+                            options -> options.isStartingAtEnd() ? true : null,
+                            (options, isAtEnd) -> {
+                                if (isAtEnd) {
+                                    options.setStartAtEnd();
+                                }
+                            },
+                            OptionsFormat::flag)
                     .with(
                             "deliveriesMax",
                             options ->

@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import java.util.List;
 
 /**
@@ -12,8 +13,11 @@ import java.util.List;
  */
 final class PendingAppend {
 
+    /** The segment and the numbers under which an append was sent. */
+    record Numbers(int segment, long producer, long sequence) {}
+
     /** The same for a server that numbers nothing, and for messages. */
-    final Command plain;
+    final Command.OnTopic plain;
 
     final List<Buffer> entries;
     final long bytes;
@@ -33,14 +37,13 @@ final class PendingAppend {
     /** Why the last try came back; null if it was not tried. */
     WalrusClientException lastFailure;
 
-    private Command.AppendNumbered sent;
+    private Numbers sent;
     private boolean isOutcomeUnknown;
     private boolean isSettled;
 
-    PendingAppend(
-            Command plain, List<Buffer> entries, long bytes, long deadlineNanos, Context caller) {
+    PendingAppend(Command.OnTopic plain, long bytes, long deadlineNanos, Context caller) {
         this.plain = plain;
-        this.entries = entries;
+        this.entries = plain.entries();
         this.bytes = bytes;
         this.deadlineNanos = deadlineNanos;
         this.caller = caller;
@@ -48,13 +51,25 @@ final class PendingAppend {
     }
 
     /** Gives it a segment and a number, to be sent. */
-    Command.AppendNumbered numbered(String topic, int segment, long producer, long sequence) {
-        sent = new Command.AppendNumbered(topic, segment, producer, sequence, entries);
-        return sent;
+    void number(int segment, long producer, long sequence) {
+        sent = new Numbers(segment, producer, sequence);
+    }
+
+    /** Returns the request that appends it under its numbers. */
+    Command numbered(String topic) {
+        return hasRecords()
+                ? new RecordCommand.Append(
+                        topic, sent.segment(), sent.producer(), sent.sequence(), entries)
+                : new Command.AppendNumbered(
+                        topic, sent.segment(), sent.producer(), sent.sequence(), entries);
+    }
+
+    boolean hasRecords() {
+        return plain instanceof RecordCommand.Append;
     }
 
     /** What was sent, as it was. */
-    Command.AppendNumbered sent() {
+    Numbers sent() {
         return sent;
     }
 

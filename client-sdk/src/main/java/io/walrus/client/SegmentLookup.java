@@ -71,8 +71,8 @@ final class SegmentLookup {
      * @param topicId the newest one known, so that a node that is behind does not search a deleted
      *     topic
      */
-    Future<Optional<Place>> find(Command.AppendNumbered tried, long topicId) {
-        var question = new Command.Find(topic, tried.segment(), tried.producer(), tried.sequence());
+    Future<Optional<Place>> find(String name, PendingAppend.Numbers tried, long topicId) {
+        var question = new Command.Find(name, tried.segment(), tried.producer(), tried.sequence());
         var ids = new Incarnation(topicId, 0);
         return incarnations
                 .send(ids, () -> leaders.ask(ids.pin(question)), () -> leaders.ask(question))

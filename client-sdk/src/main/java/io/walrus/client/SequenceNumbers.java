@@ -1,6 +1,5 @@
 package io.walrus.client;
 
-import io.walrus.protocol.Command;
 import java.util.UUID;
 
 /**
@@ -37,27 +36,26 @@ final class SequenceNumbers {
         return 1 + storedCount;
     }
 
-    void stored(Command.AppendNumbered append) {
+    void stored(PendingAppend.Numbers append) {
         if (append.producer() == producer && storedCount < Integer.MAX_VALUE - 1) {
             storedCount++;
         }
     }
 
     /** It did not reach the segment, and does not come again under this number. */
-    void refused(Command.AppendNumbered append) {
+    void refused(PendingAppend.Numbers append) {
         if (append.producer() == producer) {
             refusedSequence = Math.min(refusedSequence, append.sequence());
         }
     }
 
     /** Whether one before it was refused, so that no try of this one can ever be stored. */
-    boolean isBehindRefused(Command.AppendNumbered append) {
+    boolean isBehindRefused(PendingAppend.Numbers append) {
         return append.producer() == producer && append.sequence() > refusedSequence;
     }
 
-    Command.AppendNumbered number(PendingAppend append, String topic, int segment) {
-        var numbered = append.numbered(topic, segment, producer, nextSequence);
+    void number(PendingAppend append, int segment) {
+        append.number(segment, producer, nextSequence);
         nextSequence += append.entries.size();
-        return numbered;
     }
 }

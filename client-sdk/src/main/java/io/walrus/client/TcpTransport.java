@@ -13,6 +13,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -427,7 +428,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         waiting.removeIf(
                 request -> {
                     boolean isNumbered =
-                            request.command.unpinned() instanceof Command.AppendNumbered;
+                            request.command.unpinned() instanceof Command.AppendNumbered
+                                    || (request.command.unpinned()
+                                                    instanceof RecordCommand.Append records
+                                            && records.segment() != 0);
                     if (isNumbered) {
                         delivery.fail(
                                 request,

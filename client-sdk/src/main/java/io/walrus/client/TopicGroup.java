@@ -73,6 +73,9 @@ public final class TopicGroup {
         var given = new TopicGroupOptions(options);
         // Checks the options here, where the caller gets the exception.
         GroupCommand asGiven = settingsCommand(given);
+        if (given.isStartingAtEnd()) {
+            return client.end(topic).compose(end -> create(given.setStart(end)));
+        }
         if (given.isComplete()) {
             return done(asGiven);
         }

@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonObject;
 public final class TopicGroupOptions {
 
     private Place start = Place.FIRST;
+    private boolean isStartingAtEnd;
     private int deliveriesMax = 10;
     private String deadLetters = "";
     private boolean isOrderedByKey;
@@ -24,6 +25,7 @@ public final class TopicGroupOptions {
     /** Creates a copy of the given options. */
     public TopicGroupOptions(TopicGroupOptions other) {
         start = other.start;
+        isStartingAtEnd = other.isStartingAtEnd;
         deliveriesMax = other.deliveriesMax;
         deadLetters = other.deadLetters;
         isOrderedByKey = other.isOrderedByKey;
@@ -58,10 +60,27 @@ public final class TopicGroupOptions {
 
     /**
      * Sets the place at which a new group starts. To find one, use {@link WalrusClient#end} or
-     * {@link WalrusClient#placeAt}.
+     * {@link WalrusClient#placeAt}. A place other than {@link Place#FIRST} belongs to one
+     * partition, so it cannot start a group of several.
      */
     public TopicGroupOptions setStart(Place start) {
         this.start = start;
+        this.isStartingAtEnd = false;
+        return this;
+    }
+
+    /** Returns whether a new group starts at the end of each partition. The default is false. */
+    public boolean isStartingAtEnd() {
+        return isStartingAtEnd;
+    }
+
+    /**
+     * Starts a new group at the end of each partition, so that it delivers only later entries. This
+     * method and {@link #setStart} override each other.
+     */
+    public TopicGroupOptions setStartAtEnd() {
+        setStart(Place.FIRST);
+        this.isStartingAtEnd = true;
         return this;
     }
 

@@ -208,7 +208,7 @@ final class TopicProducer {
             find(older);
         } else if (!open.isEmpty()) {
             isRepeating = true;
-            open.forEach(append -> send(append, append.sent()));
+            open.forEach(append -> send(append, append.numbered(topic)));
         } else if (!isRepeating || !appends.isAnySent()) {
             isRepeating = false;
             sendNew();
@@ -238,9 +238,12 @@ final class TopicProducer {
         int sentMax = isNumberingSupported ? Math.min(numbers.inFlightMax(), SENT_MAX) : SENT_MAX;
         while (appends.isAnyWaiting() && appends.sentCount() < sentMax) {
             PendingAppend append = appends.firstWaiting();
+            if (isNumberingSupported) {
+                numbers.number(append, segment);
+            }
             send(
                     append,
-                    isNumberingSupported ? numbers.number(append, topic, segment) : append.plain);
+                    isNumberingSupported ? append.numbered(append.plain.topic()) : append.plain);
         }
     }
 
@@ -297,7 +300,9 @@ final class TopicProducer {
         if (isUnreachable) {
             leaders.avoid(connection);
         }
-        isNumberingSupported &= !AppendFailures.isVerbMissing(failure);
+        // Records have no older verb to fall back to.
+        boolean fallsBack = !append.hasRecords() && AppendFailures.isVerbMissing(failure);
+        isNumberingSupported &= !fallsBack;
         boolean wasPlain = append.sent() == null;
         if (failure.mayHaveHappened() && !wasPlain) {
             append.setOutcomeUnknown();
@@ -308,10 +313,7 @@ final class TopicProducer {
             append.notStored();
         }
         append.lastFailure = failure;
-        if (wasPlain && !isUnreachable
-                || !isUnreachable
-                        && isPermanent(failure)
-                        && !AppendFailures.isVerbMissing(failure)) {
+        if (wasPlain && !isUnreachable || !isUnreachable && isPermanent(failure) && !fallsBack) {
             giveUp(append, failure);
         } else if (!append.isSettled()) {
             appends.putBack(append);
@@ -333,7 +335,7 @@ final class TopicProducer {
     }
 
     private Future<Optional<Place>> find(PendingAppend append, long askedNanos) {
-        return lookup.find(append.sent(), topicId)
+        return lookup.find(topic, append.sent(), topicId)
                 .onComplete(
                         place -> onFound(append, place),
                         why -> onFindFailed(append, why, askedNanos));

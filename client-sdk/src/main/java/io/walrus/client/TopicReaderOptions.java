@@ -5,6 +5,7 @@ import io.walrus.protocol.TopicName;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Options for a {@link TopicReader}: where it starts, how much it reads at once, and what it does
@@ -14,6 +15,7 @@ public final class TopicReaderOptions {
 
     private Place start = Place.FIRST;
     private Instant startTime;
+    private OptionalLong startOffset = OptionalLong.empty();
     private long topicId;
     private int readBytesMax = 256 << 10;
     private int pollMillisMax = 200;
@@ -31,6 +33,7 @@ public final class TopicReaderOptions {
     public TopicReaderOptions(TopicReaderOptions other) {
         start = other.start;
         startTime = other.startTime;
+        startOffset = other.startOffset;
         topicId = other.topicId;
         readBytesMax = other.readBytesMax;
         pollMillisMax = other.pollMillisMax;
@@ -59,10 +62,38 @@ public final class TopicReaderOptions {
         return start;
     }
 
-    /** Sets the place of the first entry to read, and clears the start time. */
+    /**
+     * Sets the place of the first entry to read, and clears the start time and the start offset. A
+     * place other than {@link Place#FIRST} belongs to one partition, so a reader of several
+     * partitions fails with it.
+     */
     public TopicReaderOptions setStart(Place start) {
         this.start = start;
         this.startTime = null;
+        this.startOffset = OptionalLong.empty();
+        return this;
+    }
+
+    /**
+     * Returns the topic offset of the first entry to read. It takes precedence over the start
+     * place, but not over the start time. The default is empty.
+     */
+    public OptionalLong getStartOffset() {
+        return startOffset;
+    }
+
+    /**
+     * Sets the topic offset of the first entry to read, and clears the start time. The reader fails
+     * if that entry was removed, if the offset is beyond the end, or if the reader covers several
+     * partitions.
+     */
+    public TopicReaderOptions setStartOffset(long topicOffset) {
+        if (topicOffset < 0) {
+            throw new IllegalArgumentException(
+                    "startOffset must be at least 0, got " + topicOffset);
+        }
+        this.startTime = null;
+        this.startOffset = OptionalLong.of(topicOffset);
         return this;
     }
 
@@ -76,8 +107,8 @@ public final class TopicReaderOptions {
     }
 
     /**
-     * Sets the {@linkplain #getStartTime() start time}. This method, {@link #setStart} and {@link
-     * #setStartAtEnd} override each other, so the last call wins.
+     * Sets the {@linkplain #getStartTime() start time}. This method, {@link #setStart}, {@link
+     * #setStartOffset} and {@link #setStartAtEnd} override each other, so the last call wins.
      */
     public TopicReaderOptions setStartTime(Instant startTime) {
         this.startTime = Objects.requireNonNull(startTime, "startTime");
@@ -175,8 +206,8 @@ public final class TopicReaderOptions {
 
     /**
      * Returns the name of the cursor that the reader starts at and commits. A cursor takes
-     * precedence over the start place and the start time. The default is an empty string, which
-     * means no cursor.
+     * precedence over the start place, offset and time. The default is an empty string, which means
+     * no cursor.
      */
     public String getCursor() {
         return cursor;

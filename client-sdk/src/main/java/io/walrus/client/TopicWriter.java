@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
+import io.walrus.protocol.TopicRecord;
 import java.util.Objects;
 
 /**
@@ -14,10 +15,10 @@ import java.util.Objects;
  * the entries that have been written but not yet acknowledged. Each entry counts as its payload
  * plus 64 bytes.
  *
- * <p>Entries that are written together form a batch, which is stored atomically and shares one
- * future. Entries are stored in the order of the writes. After a write has failed, the writer
- * rejects all further writes so that no gap goes unnoticed. Later writes that were already in
- * flight may still be stored.
+ * <p>Entries that are written together form a batch, which shares one future and is stored
+ * atomically in each partition. Entries are routed by key, and each partition stores them in the
+ * order of the writes. After a write has failed, the writer rejects all further writes so that no
+ * gap goes unnoticed. Later writes that were already in flight may still be stored.
  *
  * <p>Writes may come from any thread. Handlers run and futures complete on the context that created
  * the writer. If the writer's verticle is undeployed, a lingering batch is sent immediately.
@@ -74,7 +75,20 @@ public final class TopicWriter implements WriteStream<Buffer> {
      */
     @Override
     public Future<Void> write(Buffer payload) {
-        Objects.requireNonNull(payload, "payload");
+        return writeRecord(TopicRecord.of(Objects.requireNonNull(payload, "payload")));
+    }
+
+    /** Returns a view of this writer that accepts records, such as the destination of a pipe. */
+    public WriteStream<TopicRecord> records() {
+        return new Records();
+    }
+
+    /**
+     * Appends one record, in order with the plain entries of this writer. See {@link #write} and
+     * {@link WalrusClient#appendRecord}.
+     */
+    public Future<Void> writeRecord(TopicRecord record) {
+        long bytes = RecordBatch.bytesOf(record);
         WriterBatch begun = null;
         Future<Void> acknowledged;
         // Sent under the lock, so that no two threads overtake each other between counting and
@@ -87,7 +101,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
                 return Future.failedFuture(
                         new IllegalStateException("the writer to " + topic + " has been ended"));
             }
-            if (gathering != null && !gathering.hasRoomFor(payload)) {
+            if (gathering != null && !gathering.hasRoomFor(bytes)) {
                 sendGathered();
             }
             if (gathering == null) {
@@ -95,7 +109,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
                 begun = gathering;
             }
             acknowledged = gathering.future();
-            count(payload);
+            count(record, bytes);
             if (gathering.isFull() || options.getLingerMillis() > 0 && writeQueueFull()) {
                 sendGathered();
                 begun = null;
@@ -107,9 +121,9 @@ public final class TopicWriter implements WriteStream<Buffer> {
         return acknowledged;
     }
 
-    private void count(Buffer payload) {
-        long weight = payload.length() + (long) ENTRY_BYTES;
-        gathering.add(payload, weight);
+    private void count(TopicRecord record, long bytes) {
+        long weight = bytes + ENTRY_BYTES;
+        gathering.add(record, bytes, weight);
         queueBytes += weight;
         owesDrain |= queueBytes >= queueBytesMax;
     }
@@ -266,6 +280,42 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private <T> void call(Handler<T> handler, T value) {
         if (handler != null) {
             context.runOnContext(turn -> handler.handle(value));
+        }
+    }
+
+    private final class Records implements WriteStream<TopicRecord> {
+
+        @Override
+        public Future<Void> write(TopicRecord record) {
+            return writeRecord(record);
+        }
+
+        @Override
+        public Future<Void> end() {
+            return TopicWriter.this.end();
+        }
+
+        @Override
+        public boolean writeQueueFull() {
+            return TopicWriter.this.writeQueueFull();
+        }
+
+        @Override
+        public Records setWriteQueueMaxSize(int maxSizeBytes) {
+            TopicWriter.this.setWriteQueueMaxSize(maxSizeBytes);
+            return this;
+        }
+
+        @Override
+        public Records drainHandler(Handler<Void> handler) {
+            TopicWriter.this.drainHandler(handler);
+            return this;
+        }
+
+        @Override
+        public Records exceptionHandler(Handler<Throwable> handler) {
+            TopicWriter.this.exceptionHandler(handler);
+            return this;
         }
     }
 }

@@ -9,9 +9,13 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +31,7 @@ final class VerbClient implements WalrusClient {
     private final Vertx vertx;
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
+    private final RecordFallback fallback = new RecordFallback(System::nanoTime);
 
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
@@ -87,9 +92,8 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> put(String topic, Buffer payload) {
-        return appends == null
-                ? done(new Command.Put(topic, payload))
-                : appends.put(new Command.Put(topic, payload));
+        var put = new Command.Put(topic, payload);
+        return appends == null ? done(put) : appends.append(put).mapEmpty();
     }
 
     @Override
@@ -105,7 +109,12 @@ final class VerbClient implements WalrusClient {
                     if (reply instanceof Reply.Fetched fetched) {
                         return Optional.of(
                                 new Entry(
-                                        segment, offset, fetched.nextOffset(), fetched.payload()));
+                                        segment,
+                                        offset,
+                                        fetched.nextOffset(),
+                                        fetched.payload(),
+                                        Partition.of(topic).index(),
+                                        Entry.plain(fetched.payload())));
                     }
                     return nothing(reply);
                 });
@@ -113,16 +122,21 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Place> append(String topic, Buffer payload) {
-        return appends == null
-                ? call(new Command.Append(topic, payload), VerbClient::place)
-                : appends.append(new Command.Append(topic, payload));
+        return append(new Command.Append(topic, payload));
     }
 
     @Override
     public Future<Place> appendBatch(String topic, List<Buffer> payloads) {
-        return appends == null
-                ? call(new Command.AppendBatch(topic, payloads), VerbClient::place)
-                : appends.append(new Command.AppendBatch(topic, payloads));
+        return append(new Command.AppendBatch(topic, payloads));
+    }
+
+    @Override
+    public Future<List<RecordPlace>> appendRecords(String topic, List<TopicRecord> records) {
+        return new RecordBatch(topic, records, this::append).appendWhole();
+    }
+
+    private Future<Place> append(Command.OnTopic command) {
+        return appends == null ? call(command, VerbClient::place) : appends.append(command);
     }
 
     @Override
@@ -144,9 +158,16 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<EntryBatch> read(String topic, Place from, int bytesMax) {
-        return call(
-                new Command.Read(topic, from.segment(), from.offset(), bytesMax),
-                reply -> batchFrom(from, reply));
+        var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        return call(read, reply -> batchFrom(read, from, reply));
+    }
+
+    @Override
+    public Future<EntryBatch> readRecords(String topic, Place from, int bytesMax) {
+        var read = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
+        return fallback.send(
+                () -> call(read, reply -> batchFrom(read, from, reply)),
+                () -> read(topic, from, bytesMax));
     }
 
     /**
@@ -156,12 +177,12 @@ final class VerbClient implements WalrusClient {
     Future<EntryBatch> waitAndRead(String topic, Place from, int bytesMax, int timeoutMillis) {
         var wait = new Command.Wait(topic, from.segment(), from.offset(), timeoutMillis);
         var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
-        return read(transport.sendApart(wait, read), read, reply -> batchFrom(from, reply));
+        return read(transport.sendApart(wait, read), read, reply -> batchFrom(read, from, reply));
     }
 
-    private static EntryBatch batchFrom(Place from, Reply reply) {
+    private static EntryBatch batchFrom(Command.OnTopic read, Place from, Reply reply) {
         if (reply instanceof Reply.Batch batch) {
-            return batch(batch);
+            return batch(read, batch);
         }
         return reply instanceof Reply.Empty ? new EntryBatch(List.of(), from) : unexpected(reply);
     }
@@ -334,17 +355,35 @@ final class VerbClient implements WalrusClient {
     }
 
     /** The entries are the ones right before the next place, wherever the asked one was. */
-    private static EntryBatch batch(Reply.Batch batch) {
+    private static EntryBatch batch(Command.OnTopic read, Reply.Batch batch) {
         int segment = batch.nextSegment();
         long offset = batch.nextOffset() - batch.entries().size();
         if (offset < 0) {
             return unexpected(batch);
         }
         List<Entry> entries = new ArrayList<>(batch.entries().size());
-        for (Buffer payload : batch.entries()) {
-            entries.add(new Entry(segment, offset, ++offset, payload));
+        int partition = Partition.of(read.topic()).index();
+        boolean hasRecords = read instanceof RecordCommand.Read;
+        for (Buffer entry : batch.entries()) {
+            StoredRecord stored = hasRecords ? decode(entry) : Entry.plain(entry);
+            entries.add(
+                    new Entry(
+                            segment,
+                            offset,
+                            ++offset,
+                            stored.record().payload(),
+                            partition,
+                            stored));
         }
         return new EntryBatch(entries, new Place(segment, batch.nextOffset()));
+    }
+
+    private static StoredRecord decode(Buffer entry) {
+        try {
+            return StoredRecord.decode(entry);
+        } catch (IllegalArgumentException malformed) {
+            throw new UnexpectedReply("the reply is malformed: " + malformed.getMessage());
+        }
     }
 
     private static Place place(Reply reply) {

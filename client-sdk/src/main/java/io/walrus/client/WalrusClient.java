@@ -5,8 +5,12 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.protocol.TopicRecord;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +29,11 @@ import java.util.concurrent.Flow;
  * out, and each is stored only once (see {@link WalrusClientOptions#isStoredOnce}). It does not
  * resend other requests. If a name or a number is invalid, the method itself throws an {@link
  * IllegalArgumentException}.
+ *
+ * <p>A name such as {@code orders@2} addresses one {@link Partition} wherever a topic is expected.
+ * The plain name stands for all partitions. A {@link Place} or a topic offset belongs to one
+ * partition, so a method that takes or returns one fails for the plain name of a topic that has
+ * several.
  */
 public interface WalrusClient {
 
@@ -57,7 +66,7 @@ public interface WalrusClient {
     Future<Void> register(String topic);
 
     /**
-     * Appends an entry, which may be empty.
+     * Appends an entry, which may be empty. Its partition is chosen as for {@link #appendRecord}.
      *
      * @return a future that completes once the entry is as durable as the node's {@code --fsync}
      *     setting and the topic's number of replicas require
@@ -90,6 +99,30 @@ public interface WalrusClient {
     Future<Place> appendBatch(String topic, List<Buffer> payloads);
 
     /**
+     * Appends a record to the partition of its {@linkplain KeyedEntry#keyOf key}, as {@link
+     * Partitioner} chooses it. Records and plain entries for one partition are stored in the order
+     * of the calls.
+     *
+     * <p>A record that is {@linkplain TopicRecord#isPlain plain} is stored as a plain entry. Any
+     * other record fails with {@code UNSUPPORTED} until every node of the cluster supports records.
+     */
+    default Future<RecordPlace> appendRecord(String topic, TopicRecord record) {
+        return appendRecords(topic, List.of(record)).map(places -> places.get(0));
+    }
+
+    /**
+     * Appends 1 to 200,000 records like {@link #appendRecord}. The records for one partition are
+     * stored atomically, at consecutive offsets, and must fit into one frame. If the future fails,
+     * the records for other partitions may have been stored, which {@link
+     * WalrusClientException#mayHaveHappened} reports.
+     *
+     * @return a future with the place of each record, in the order of the list
+     */
+    default Future<List<RecordPlace>> appendRecords(String topic, List<TopicRecord> records) {
+        throw new UnsupportedOperationException("this client does not support records");
+    }
+
+    /**
      * Returns the entry at the topic's shared cursor without advancing the cursor.
      *
      * @return a future with the payload, which is empty if there is no unread entry
@@ -112,6 +145,64 @@ public interface WalrusClient {
      * @param bytesMax the maximum total size of the payloads, in bytes
      */
     Future<EntryBatch> read(String topic, Place from, int bytesMax);
+
+    /**
+     * Reads like {@link #read}, which returns only payloads, but also returns each entry's key,
+     * headers, timestamp and topic offset.
+     */
+    default Future<EntryBatch> readRecords(String topic, Place from, int bytesMax) {
+        return read(topic, from, bytesMax);
+    }
+
+    /** Returns the topic offsets that a partition retains. */
+    default Future<OffsetRange> offsets(String topic) {
+        return acceptedJson(new RecordCommand.Offsets(topic))
+                .map(range -> new OffsetRange(range.getLong("start"), range.getLong("end")));
+    }
+
+    /** Returns the topic offset of a place. Entries are numbered from 0 in each partition. */
+    default Future<Long> topicOffset(String topic, Place place) {
+        return acceptedJson(new RecordCommand.OffsetOf(topic, place.segment(), place.offset()))
+                .map(found -> found.getLong("offset"));
+    }
+
+    /** Returns the topic offset of a record that was appended. */
+    default Future<Long> topicOffset(RecordPlace record) {
+        return topicOffset(record.partition().name(), record.place());
+    }
+
+    /**
+     * Returns the place of a topic offset, which may be the end of the partition.
+     *
+     * @return a future that fails with {@code GONE} if the entry was removed, and with {@code
+     *     BAD_REQUEST} if the offset is beyond the end
+     */
+    default Future<Place> locate(String topic, long topicOffset) {
+        return accepted(new RecordCommand.Locate(topic, topicOffset))
+                .map(Reply.Place.class::cast)
+                .map(found -> new Place(found.segment(), found.offset()));
+    }
+
+    /** Removes the entries of a partition before a topic offset. They cannot be recovered. */
+    default Future<Void> trim(String topic, long topicOffset) {
+        return accepted(new RecordCommand.Trim(topic, topicOffset)).mapEmpty();
+    }
+
+    /** Returns the number of partitions of a topic. */
+    default Future<Integer> partitions(String topic) {
+        return state(topic).map(state -> state.getInteger("partitions", 1));
+    }
+
+    /**
+     * Creates a topic with this many partitions, or adds partitions to an existing topic. The
+     * number cannot be reduced. Existing entries stay where they are, but most keys map to another
+     * partition afterwards.
+     *
+     * @param count from 1 to 10,000
+     */
+    default Future<Void> setPartitions(String topic, int count) {
+        return accepted(new RecordCommand.Partitions(topic, count)).mapEmpty();
+    }
 
     /**
      * Returns the place of a named cursor. A cursor that was never committed is at the first
@@ -200,8 +291,7 @@ public interface WalrusClient {
      *     {@code bytes}
      */
     default Future<JsonObject> previewRetention(String topic, Retention rule) {
-        return accepted(new Command.Excess(topic, Optional.of(rule)))
-                .map(reply -> new JsonObject(((Reply.Json) reply).text()));
+        return acceptedJson(new Command.Excess(topic, Optional.of(rule)));
     }
 
     /**
@@ -272,6 +362,10 @@ public interface WalrusClient {
      * before the client disconnects.
      */
     Future<Void> close();
+
+    private Future<JsonObject> acceptedJson(Command command) {
+        return accepted(command).map(reply -> new JsonObject(((Reply.Json) reply).text()));
+    }
 
     private Future<Reply> accepted(Command command) {
         return send(command)

@@ -117,6 +117,17 @@ public final class WalrusClientException extends RuntimeException {
                                 + " nothing was stored, try again"));
     }
 
+    /** An append to several partitions, of which at least one has failed and another was stored. */
+    static WalrusClientException partlyStored(WalrusClientException failure) {
+        return new WalrusClientException(
+                failure.kind,
+                failure.errorCode,
+                false,
+                true,
+                failure.getMessage() + "; the records for other partitions may have been stored",
+                failure);
+    }
+
     /** A request that goes on although its caller has stopped waiting. */
     static WalrusClientException interrupted(InterruptedException cause) {
         return new WalrusClientException(
@@ -157,6 +168,10 @@ public final class WalrusClientException extends RuntimeException {
         return failure instanceof WalrusClientException known && known.mayRetry();
     }
 
+    static boolean hasCode(@Nullable Throwable failure, ErrorCode code) {
+        return failure instanceof WalrusClientException known && known.errorCode == code;
+    }
+
     static boolean isClosed(Throwable failure) {
         return failure instanceof WalrusClientException known && known.kind() == Kind.CLOSED;
     }
@@ -182,7 +197,7 @@ public final class WalrusClientException extends RuntimeException {
 
     private static String nameOf(Command command) {
         return switch (command.verb()) {
-            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, AUTH -> command.toString();
+            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, APPENDR, AUTH -> command.toString();
             default ->
                     command instanceof Command.OnTopic on
                             ? command.verb() + " " + on.topic()

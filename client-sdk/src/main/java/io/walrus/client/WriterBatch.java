@@ -3,7 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +11,7 @@ import java.util.List;
 final class WriterBatch {
 
     private final TopicWriterOptions options;
-    private final List<Buffer> entries = new ArrayList<>();
+    private final List<TopicRecord> entries = new ArrayList<>();
     private final Promise<Void> acknowledged;
     private long bytes;
     private long weight;
@@ -21,15 +21,15 @@ final class WriterBatch {
         this.options = options;
     }
 
-    void add(Buffer payload, long entryWeight) {
-        entries.add(payload);
-        bytes += payload.length();
+    void add(TopicRecord record, long recordBytes, long entryWeight) {
+        entries.add(record);
+        bytes += recordBytes;
         weight += entryWeight;
     }
 
-    boolean hasRoomFor(Buffer payload) {
+    boolean hasRoomFor(long recordBytes) {
         return entries.size() < options.getBatchEntriesMax()
-                && (entries.isEmpty() || bytes + payload.length() <= options.getBatchBytesMax());
+                && (entries.isEmpty() || bytes + recordBytes <= options.getBatchBytesMax());
     }
 
     boolean isFull() {
@@ -37,7 +37,7 @@ final class WriterBatch {
                 || bytes >= options.getBatchBytesMax();
     }
 
-    List<Buffer> entries() {
+    List<TopicRecord> entries() {
         return entries;
     }
 

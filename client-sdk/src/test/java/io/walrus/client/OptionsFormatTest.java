@@ -17,6 +17,7 @@ class OptionsFormatTest {
         return Stream.of(
                 new TopicReaderOptions()
                         .setStart(new Place(2, 3))
+                        .setStartOffset(9)
                         .setStartAtEnd()
                         .setTopicId(4)
                         .setReadBytesMax(5)

@@ -1,0 +1,187 @@
+package io.walrus.client;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The records of one append, and the requests that store them in their partitions. */
+final class RecordBatch {
+
+    private final String topic;
+    private final List<TopicRecord> records;
+    private final Function<Command.OnTopic, Future<Place>> send;
+
+    /**
+     * @param send sends an append, and returns the place of its first entry
+     */
+    RecordBatch(
+            String topic,
+            List<TopicRecord> records,
+            Function<Command.OnTopic, Future<Place>> send) {
+        if (records.isEmpty() || records.size() > RecordCommand.BATCH_RECORDS_MAX) {
+            throw new IllegalArgumentException(
+                    "an append must have 1 to %d records, got %d"
+                            .formatted(RecordCommand.BATCH_RECORDS_MAX, records.size()));
+        }
+        this.topic = topic;
+        this.records = List.copyOf(records);
+        this.send = send;
+    }
+
+    /** Returns the approximate size of a record, in bytes. For a plain one, it is exact. */
+    static long bytesOf(TopicRecord record) {
+        long bytes = length(record.key()) + length(record.value());
+        if (!record.isPlain()) {
+            bytes += 2 * Long.BYTES;
+            for (TopicRecord.Header header : record.headers()) {
+                bytes += 2 + header.name().length() + length(header.value());
+            }
+        }
+        return bytes;
+    }
+
+    long bytes() {
+        long bytes = 0;
+        for (TopicRecord record : records) {
+            bytes += bytesOf(record);
+        }
+        return bytes;
+    }
+
+    /** Appends all records under the name as it was given. */
+    Future<List<RecordPlace>> appendWhole() {
+        return append(topic, records)
+                .map(first -> new Consecutive(Partition.of(topic), first, records.size()));
+    }
+
+    /** Appends each record to its partition. Those without a key stay together. */
+    Future<List<RecordPlace>> appendSplit(int partitions, Partitioner sticky) {
+        Map<Integer, List<Integer>> indexes = split(partitions, sticky);
+        var places = new RecordPlace[records.size()];
+        var parts = new ArrayList<Future<?>>();
+        indexes.forEach(
+                (index, some) -> parts.add(appendPart(new Partition(topic, index), some, places)));
+        return Contexts.onCaller(
+                Future.join(parts)
+                        .transform(
+                                all ->
+                                        all.succeeded()
+                                                ? Future.succeededFuture(List.of(places))
+                                                : Future.failedFuture(
+                                                        failureOf(parts, all.cause()))));
+    }
+
+    private Map<Integer, List<Integer>> split(int partitions, Partitioner sticky) {
+        var indexes = new HashMap<Integer, List<Integer>>();
+        int withoutKey = -1;
+        for (int i = 0; i < records.size(); i++) {
+            Buffer key = KeyedEntry.keyOf(records.get(i));
+            if (key == null && withoutKey < 0) {
+                withoutKey = sticky.withoutKey(bytes(), partitions);
+            }
+            int partition = key == null ? withoutKey : Partitioner.ofKey(key, partitions);
+            indexes.computeIfAbsent(partition, first -> new ArrayList<>()).add(i);
+        }
+        return indexes;
+    }
+
+    private Future<?> appendPart(Partition partition, List<Integer> indexes, RecordPlace[] places) {
+        return append(partition.name(), indexes.stream().map(records::get).toList())
+                .map(
+                        first -> {
+                            var stored = new Consecutive(partition, first, indexes.size());
+                            for (int i = 0; i < indexes.size(); i++) {
+                                places[indexes.get(i)] = stored.get(i);
+                            }
+                            return first;
+                        });
+    }
+
+    /** Repeating the whole append is safe only if no part of it was stored. */
+    private static Throwable failureOf(List<Future<?>> parts, Throwable first) {
+        boolean isPartial =
+                parts.size() > 1
+                        && parts.stream()
+                                .anyMatch(
+                                        part ->
+                                                part.succeeded()
+                                                        || WalrusClientException.mayHaveHappened(
+                                                                part.cause()));
+        return isPartial && first instanceof WalrusClientException known
+                ? WalrusClientException.partlyStored(known)
+                : first;
+    }
+
+    /** Plain records use the verb that nodes of every release know. */
+    private Future<Place> append(String name, List<TopicRecord> some) {
+        boolean isPlain = some.size() <= Command.BATCH_ENTRIES_MAX;
+        for (int i = 0; isPlain && i < some.size(); i++) {
+            isPlain = some.get(i).isPlain();
+        }
+        var entries = new ArrayList<Buffer>(some.size());
+        for (TopicRecord record : some) {
+            entries.add(isPlain ? record.payload() : RecordFormat.encode(record));
+        }
+        if (isPlain) {
+            return send.apply(new Command.AppendBatch(name, entries));
+        }
+        var command = new RecordCommand.Append(name, 0, 0, 0, entries);
+        return send.apply(command)
+                .recover(failure -> Future.failedFuture(explained(command, failure)));
+    }
+
+    private static Throwable explained(Command command, Throwable failure) {
+        if (!WalrusClientException.hasCode(failure, ErrorCode.NO_COMMAND)) {
+            return failure;
+        }
+        return WalrusClientException.refused(
+                command,
+                new Reply.Err(
+                        ErrorCode.UNSUPPORTED,
+                        "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls"));
+    }
+
+    private static long length(@Nullable Buffer bytes) {
+        return bytes == null ? 0 : bytes.length();
+    }
+
+    /** The places of records that are stored next to each other, computed on demand. */
+    private static final class Consecutive extends AbstractList<RecordPlace> {
+        private final Partition partition;
+        private final Place first;
+        private final int size;
+
+        Consecutive(Partition partition, Place first, int size) {
+            this.partition = partition;
+            this.first = first;
+            this.size = size;
+        }
+
+        @Override
+        public RecordPlace get(int index) {
+            return new RecordPlace(
+                    partition,
+                    new Place(first.segment(), first.offset() + Objects.checkIndex(index, size)));
+        }
+
+        @Override
+        public int size() {
+            return size;
+        }
+    }
+}
