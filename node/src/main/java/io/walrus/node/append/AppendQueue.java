@@ -41,6 +41,11 @@ final class AppendQueue {
     interface Routing {
         Route route();
 
+        /** Whether the append may be sent along a route that is open. Must not block. */
+        default Admission admit(AppendRequest request, Route route) {
+            return Admission.GRANTED;
+        }
+
         /** Queues entries for the log; what it returns starts the write, and needs no lock. */
         Runnable appendLocally(
                 StoredSegment segment,
@@ -168,6 +173,14 @@ final class AppendQueue {
                 || inFlight > 0 && (hasRefused || !now.equals(currentRoute))) {
             keep(append);
             return NOTHING;
+        }
+        Admission admission = routing.admit(append.request(), now);
+        if (admission instanceof Admission.Refused refused) {
+            return () -> append.fail(refused.failure());
+        }
+        if (admission instanceof Admission.Later later) {
+            keep(append);
+            return later.start();
         }
         currentRoute = now;
         inFlight++;

@@ -1,5 +1,6 @@
 package io.walrus.node.append;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -15,6 +16,8 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -32,6 +35,7 @@ public final class AppendRouter {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final PeerLinks peers;
+    private final RecordsLevel level;
     private final AppendQueues fromClients;
     private final AppendQueues fromNodes;
     private final AppendQueues forOneSegment;
@@ -47,6 +51,7 @@ public final class AppendRouter {
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
+        this.level = new RecordsLevel(metadata, clockNanos, this::flush);
         this.fromClients = new AppendQueues(TopicRouting::new, clockNanos);
         this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos);
         this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos);
@@ -67,6 +72,28 @@ public final class AppendRouter {
             return fromNodes;
         }
         return request.isRetriedBySender() ? forOneSegment : fromClients;
+    }
+
+    /** A batch travels to the leader, and from there to each follower, in a single request. */
+    private Admission admitRecords(AppendRequest request) {
+        long bytesMax = peers.recordBytesMax();
+        if (request.count() > RecordCommand.BATCH_RECORDS_MAX || request.bytes() > bytesMax) {
+            return Admission.refused(
+                    ErrorCode.TOO_LARGE,
+                    "a batch must have at most %d records and %d bytes, got %d records and %d bytes; nothing was stored, send smaller batches"
+                            .formatted(
+                                    RecordCommand.BATCH_RECORDS_MAX,
+                                    bytesMax,
+                                    request.count(),
+                                    request.bytes()));
+        }
+        if (request.first().sequence() > Long.MAX_VALUE - request.count()) {
+            return Admission.refused(
+                    ErrorCode.BAD_REQUEST,
+                    "sequence numbers must be below 2^63 - 1, got %d records from %d; use a new producer id"
+                            .formatted(request.count(), request.first().sequence()));
+        }
+        return level.admit();
     }
 
     /** Tries again what waits for a leader. */
@@ -117,6 +144,11 @@ public final class AppendRouter {
         }
 
         @Override
+        public Admission admit(AppendRequest request, Route route) {
+            return request.isRecords() ? admitRecords(request) : Admission.GRANTED;
+        }
+
+        @Override
         public Runnable appendLocally(
                 StoredSegment segment,
                 AppendRequest request,
@@ -135,22 +167,31 @@ public final class AppendRouter {
                                 request, "the leader is not a member of the cluster"));
                 return;
             }
+            send(node.get(), leader.segment(), request).onSuccess(whenDone::accept);
+        }
+
+        private Future<ForwardedAppend> send(
+                NodeMetadata node, StoredSegment segment, AppendRequest request) {
             ProducerSequence first = request.first();
-            (first.isNone()
-                            ? peers.append(
-                                    node.get(),
-                                    leader.segment().id(),
-                                    request.payloads(),
-                                    request.isAtomic())
-                            : peers.appendNumbered(
-                                    node.get(),
-                                    leader.segment().id(),
-                                    request.topicId(),
-                                    first.producer(),
-                                    first.sequence(),
-                                    request.payloads(),
-                                    request.isAtomic()))
-                    .onSuccess(whenDone::accept);
+            if (request.isRecords()) {
+                return peers.appendRecords(
+                        node,
+                        segment.id(),
+                        segment.topic().id(),
+                        first.isNone() ? 0 : first.producer(),
+                        first.isNone() ? 0 : first.sequence(),
+                        request.payloads());
+            }
+            return first.isNone()
+                    ? peers.append(node, segment.id(), request.payloads(), request.isAtomic())
+                    : peers.appendNumbered(
+                            node,
+                            segment.id(),
+                            request.topicId(),
+                            first.producer(),
+                            first.sequence(),
+                            request.payloads(),
+                            request.isAtomic());
         }
     }
 }

@@ -11,7 +11,9 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ public final class PeerLinks {
     private final PeerTransport pool;
     private final Scheduler scheduler;
     private final int requestTimeoutMillis;
+    private final int recordBytesMax;
     private final Map<String, CircuitBreaker> breakerByAddress = new ConcurrentHashMap<>();
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
@@ -45,10 +48,23 @@ public final class PeerLinks {
 
     /** Links over TCP. */
     public PeerLinks(Vertx vertx, PeerOptions options, Scheduler scheduler) {
-        this(new PeerPool(vertx, options), options.requestTimeoutMillis(), scheduler);
+        this(
+                new PeerPool(vertx, options),
+                options.requestTimeoutMillis(),
+                options.frameBytesMax(),
+                scheduler);
     }
 
     public PeerLinks(PeerTransport transport, int requestTimeoutMillis, Scheduler scheduler) {
+        this(transport, requestTimeoutMillis, FrameParser.FRAME_BYTES_MAX, scheduler);
+    }
+
+    private PeerLinks(
+            PeerTransport transport,
+            int requestTimeoutMillis,
+            int frameBytesMax,
+            Scheduler scheduler) {
+        this.recordBytesMax = PeerOptions.recordBytesMax(frameBytesMax);
         this.pool = transport;
         this.requestTimeoutMillis = requestTimeoutMillis;
         this.scheduler = scheduler;
@@ -204,6 +220,40 @@ public final class PeerLinks {
                                     entries);
                     return topicId == 0 ? append : new PinnedCommand(topicId, 0, append);
                 });
+    }
+
+    /**
+     * As {@link #append}, for encoded records, which always stay together.
+     *
+     * @param producer the id of the producer that numbers them, or 0 if they have no numbers
+     */
+    public Future<ForwardedAppend> appendRecords(
+            NodeMetadata node,
+            SegmentId segment,
+            long topicId,
+            long producer,
+            long sequence,
+            List<ByteBuffer> records) {
+        return forward(
+                node,
+                segment.topic(),
+                records,
+                true,
+                (ahead, entries) ->
+                        new PinnedCommand(
+                                topicId,
+                                0,
+                                new RecordCommand.Append(
+                                        segment.topic(),
+                                        segment.number(),
+                                        producer,
+                                        sequence,
+                                        entries)));
+    }
+
+    /** The maximum total size of the records of a batch that can be forwarded and replicated. */
+    public int recordBytesMax() {
+        return recordBytesMax;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.peer;
 
 import io.vertx.core.net.ClientSSLOptions;
+import io.walrus.protocol.RecordCommand;
 import java.util.function.Supplier;
 
 /**
@@ -24,13 +25,22 @@ public record PeerOptions(
     /** How much longer a request between nodes may be than the client's: it has a longer header. */
     private static final int HEAD_BYTES_MAX = 1 << 10;
 
-    /** A replica gets what its leader wrote at once: twice the largest write of a segment. */
-    private static final int REPLICA_BYTES_MAX = 16 << 20;
+    /** What replication adds to the largest batch: a length, a time and a header for each entry. */
+    private static final int OVERHEAD_BYTES_MAX =
+            32 * RecordCommand.BATCH_RECORDS_MAX + HEAD_BYTES_MAX;
+
+    /** A batch of this size can be replicated whatever the clients' frame limit is. */
+    private static final int BATCH_BYTES_MIN = 24 << 20;
 
     private static final int BYTES_MAX = 64 << 20;
 
     /** The longest request between nodes, where that is the longest one of a client. */
     public static int frameBytesMax(int ofClients) {
-        return Math.min(BYTES_MAX, Math.max(ofClients, REPLICA_BYTES_MAX) + HEAD_BYTES_MAX);
+        return Math.min(BYTES_MAX, Math.max(ofClients, BATCH_BYTES_MIN) + OVERHEAD_BYTES_MAX);
+    }
+
+    /** The maximum total size of the encoded records of one batch. */
+    static int recordBytesMax(int ofClients) {
+        return frameBytesMax(ofClients) - OVERHEAD_BYTES_MAX;
     }
 }

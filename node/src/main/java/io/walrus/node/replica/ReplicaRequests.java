@@ -17,6 +17,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.Locale;
 import java.util.Optional;
@@ -247,6 +248,12 @@ public final class ReplicaRequests {
                                                         entries.stream()
                                                                 .map(TimedEntry::write)
                                                                 .toList())));
+    }
+
+    /** Answers PRODS from this node's copy of a sealed segment. */
+    public void producers(
+            TopicMetadata topic, RecordCommand.Producers request, Consumer<Reply> answer) {
+        answer.accept(new Reply.Err(ErrorCode.UNSUPPORTED, "this server does not support PRODS"));
     }
 
     private boolean isOpenReplica(SegmentMetadata known, long epoch) {

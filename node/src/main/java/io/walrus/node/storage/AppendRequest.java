@@ -60,6 +60,11 @@ public record AppendRequest(
         return payloads.size();
     }
 
+    /** The sum of the payloads' lengths. */
+    public long bytes() {
+        return QueuedAppend.bytesOf(payloads);
+    }
+
     /** Whether its sender looks for the next leader where this one takes no more entries. */
     public boolean isRetriedBySender() {
         return isForwarded || segment > 0;

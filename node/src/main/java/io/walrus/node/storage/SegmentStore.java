@@ -438,6 +438,11 @@ public final class SegmentStore {
         return agreed.getAsLong();
     }
 
+    private long endFor(StoredSegment segment, long offset) {
+        long readable = readableCount(segment);
+        return offset < readable ? readable : wholeCount(segment);
+    }
+
     /** The numbers of readable entries of the segments that are open here. */
     public LongSummaryStatistics openCounts() {
         return writers.values().stream().mapToLong(SegmentWriter::ackedCount).summaryStatistics();
@@ -475,15 +480,35 @@ public final class SegmentStore {
             int entriesMax,
             int bytesMax,
             PayloadCollector.Form form) {
+        return CompletableFuture.supplyAsync(
+                () -> readNow(segment, offset, entriesMax, bytesMax, form),
+                readerOf(segment, offset, entriesMax));
+    }
+
+    /** Offers the readable entries from {@code offset} on to a sink, until it refuses one. */
+    public CompletionStage<Void> readInto(StoredSegment segment, long offset, RecordSink sink) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    long end = endFor(segment, offset);
+                    if (offset < end) {
+                        replicas.read(
+                                segment,
+                                offset,
+                                () -> wal.visit(streamOf(segment), offset, sink.before(end)));
+                    }
+                },
+                readerOf(segment, offset, Integer.MAX_VALUE));
+    }
+
+    /** The calling thread if the entries are few and still in memory, and otherwise a worker. */
+    private Executor readerOf(StoredSegment segment, long offset, int entriesMax) {
         SegmentWriter writer = writers.get(segment);
         boolean isAtOnce =
                 options.readsMemory()
                         && writer != null
                         && writer.isReadAtOnce(
                                 offset, Math.min(writer.ackedCount() - offset, entriesMax));
-        return CompletableFuture.supplyAsync(
-                () -> readNow(segment, offset, entriesMax, bytesMax, form),
-                isAtOnce ? Runnable::run : workers);
+        return isAtOnce ? Runnable::run : workers;
     }
 
     /** When an acked entry was appended, in milliseconds since 1970; fails if there is none. */
@@ -524,8 +549,7 @@ public final class SegmentStore {
             int entriesMax,
             int bytesMax,
             PayloadCollector.Form form) {
-        long end = readableCount(segment);
-        long readable = Math.min((offset < end ? end : wholeCount(segment)) - offset, entriesMax);
+        long readable = Math.min(endFor(segment, offset) - offset, entriesMax);
         if (readable <= 0) {
             return List.of();
         }

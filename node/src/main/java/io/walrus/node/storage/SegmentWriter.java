@@ -79,7 +79,7 @@ final class SegmentWriter {
      * starts each segment with its whole state, and would never make progress if no change fit
      * after that.
      */
-    private int exemptWrites;
+    private long exemptWrites;
 
     private CompletionStage<Long> lastWrite = CompletableFuture.completedStage(0L);
 
@@ -121,10 +121,20 @@ final class SegmentWriter {
         this.whenFull = whenFull;
         this.whenAcked = whenAcked;
         this.listeners = new Listeners(segment);
-        this.exemptWrites = GroupTopic.isOne(segment.topic().name()) ? 2 : 0;
+        this.exemptWrites = exemptWritesOf(segment.topic().name());
         this.nextOffset = wal.endOffset(stream);
         this.written.set(nextOffset);
         this.acked.set(nextOffset);
+    }
+
+    /**
+     * The coordinator of Kafka groups rolls over its own segments, since each rollover moves it.
+     */
+    private static long exemptWritesOf(String topic) {
+        if (topic.equals("__consumer_offsets") || topic.startsWith("__consumer_offsets@")) {
+            return Long.MAX_VALUE;
+        }
+        return GroupTopic.isOne(topic) ? 2 : 0;
     }
 
     long epoch() {
@@ -272,7 +282,9 @@ final class SegmentWriter {
      */
     private void stopIfFullFor(QueuedAppend next) {
         boolean tooBig =
-                next.request.isAtomic() && next.request.count() > capacity() && written.get() > 0;
+                next.request.isAtomic()
+                        && next.request.count() > entriesLeft()
+                        && written.get() > 0;
         stopIf(isFull() || tooBig);
     }
 
@@ -374,15 +386,16 @@ final class SegmentWriter {
     }
 
     private WriteBatch alone(QueuedAppend append) {
-        int capacity = append.request.isAtomic() ? WriteBatch.ENTRIES_MAX : capacity();
+        long room = Math.min(WriteBatch.ENTRIES_MAX, entriesLeft());
+        int capacity =
+                (int) (append.request.isAtomic() ? Math.max(room, append.request.count()) : room);
         var write = new WriteBatch(segment.id(), producers, capacity);
         write.add(append);
         return write;
     }
 
-    private int capacity() {
-        long left = exemptWrites > 0 ? Long.MAX_VALUE : options.segmentEntriesMax() - written.get();
-        return (int) Math.min(WriteBatch.ENTRIES_MAX, left);
+    private long entriesLeft() {
+        return exemptWrites > 0 ? Long.MAX_VALUE : options.segmentEntriesMax() - written.get();
     }
 
     /**

@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class WriteBatch {
 
-    /** One write carries at most this many entries, which is the engine's own limit of a batch. */
+    /** One write carries at most this many entries, unless it is a single batch of records. */
     static final int ENTRIES_MAX = 2_000;
 
     static final long BYTES_MAX = 8L << 20;

@@ -1,0 +1,26 @@
+package io.walrus.node.append;
+
+import io.walrus.protocol.ErrorCode;
+
+/** Whether an append that has a leader may be sent to it now. */
+sealed interface Admission {
+
+    Admission GRANTED = new Granted();
+
+    static Admission refused(ErrorCode code, String why) {
+        return new Refused(new AppendResult.Failed(code, why));
+    }
+
+    /** The append may be sent. */
+    record Granted() implements Admission {}
+
+    /**
+     * The append waits in its queue, and so do all later ones.
+     *
+     * @param start starts what it waits for, if that is not running yet; called without a lock
+     */
+    record Later(Runnable start) implements Admission {}
+
+    /** The append fails, and nothing of it is stored. */
+    record Refused(AppendResult.Failed failure) implements Admission {}
+}
