@@ -32,10 +32,16 @@ final class Arguments {
     String name() {
         next();
         String name = words.name(names);
-        if (name == null) {
-            throw new Refused(ErrorCode.BAD_TOPIC, "a name must be " + TopicName.RULE + came());
+        boolean isTopic = taken == 1 || !isCursorOrGroup(argument());
+        if (isTopic ? name == null : !TopicName.isLegalCursor(name)) {
+            String rule = isTopic ? TopicName.RULE : TopicName.CURSOR_RULE;
+            throw new Refused(ErrorCode.BAD_TOPIC, "a name must be " + rule + came());
         }
         return name;
+    }
+
+    private static boolean isCursorOrGroup(String argument) {
+        return argument.equals("name") || argument.equals("group");
     }
 
     int integer() {

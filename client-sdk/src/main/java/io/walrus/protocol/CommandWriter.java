@@ -8,11 +8,14 @@ import io.vertx.core.buffer.Buffer;
  */
 public final class CommandWriter {
 
-    /** The maximum body size of a command that has no payloads and no token, in bytes. */
+    /**
+     * The maximum body size of a command that has no payloads, no token and no name of more than
+     * 128 characters, in bytes.
+     */
     public static final int SMALL_BODY_BYTES_MAX = 512;
 
     /** The verb, six spaces, an int, two longs and the count of a batch. */
-    private static final int NUMBERED_HEAD_BYTES_MAX = 7 + 6 + 10 + 19 + 19 + 4;
+    private static final int NUMBERED_HEAD_BYTES_MAX = 7 + 6 + 10 + 19 + 19 + 6;
 
     /** The word, two longs and three spaces. */
     private static final int PREFIX_BYTES_MAX = 3 + 19 + 19 + 3;
@@ -58,7 +61,7 @@ public final class CommandWriter {
     public static int marginBytes(Command command) {
         Verb verb = command.verb();
         boolean copiesEntries =
-                verb == Verb.APPENDP
+                verb == Verb.APPENDP || verb == Verb.APPENDR
                         || verb == Verb.APPENDTO
                         || verb == Verb.BATCHTO
                         || verb.access() == Verb.Access.NODES;
@@ -92,8 +95,23 @@ public final class CommandWriter {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
         }
         if (command.unpinned() instanceof GroupCommand.OfReceipts some) {
-            return SMALL_BODY_BYTES_MAX + some.receipts().size() * (long) Receipt.BYTES_MAX;
+            return smallBytesMax(command) + some.receipts().size() * (long) Receipt.BYTES_MAX;
         }
-        return SMALL_BODY_BYTES_MAX;
+        return smallBytesMax(command);
+    }
+
+    private static long smallBytesMax(Command command) {
+        long bytes = SMALL_BODY_BYTES_MAX;
+        if (command instanceof Command.OnTopic onTopic) {
+            bytes += excessLength(onTopic.topic());
+        }
+        if (command.unpinned() instanceof GroupCommand.OfSettings group) {
+            bytes += excessLength(group.settings().deadLetters());
+        }
+        return bytes;
+    }
+
+    private static int excessLength(String topic) {
+        return Math.max(0, topic.length() - TopicName.SHORT_LENGTH_MAX);
     }
 }

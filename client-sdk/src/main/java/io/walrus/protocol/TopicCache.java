@@ -20,13 +20,13 @@ final class TopicCache {
      */
     String name(Buffer bytes, int start, int end) {
         int length = end - start;
-        if (length < 1 || length > TopicName.LENGTH_MAX) {
+        if (length < 1 || length > TopicName.LENGTH_MAX + TopicName.SUFFIX_LENGTH_MAX) {
             return null;
         }
         int hash = 0;
         for (int i = start; i < end; i++) {
             byte letter = bytes.getByte(i);
-            if (!TopicName.isLegalCharacter(letter)) {
+            if (!TopicName.isLegalCharacter(letter) && letter != '@') {
                 return null;
             }
             hash = 31 * hash + letter;

@@ -107,13 +107,13 @@ class CommandParserTest {
             })
     void illegalNameIsRefused(String body) {
         assertThat(refused(body).code()).isEqualTo(ErrorCode.BAD_TOPIC);
-        assertThat(refused(body).message()).contains("1-128").contains("got '");
+        assertThat(refused(body).message()).contains("characters from").contains("got '");
     }
 
     @Test
     void nameOf128PassesAndOf129DoesNot() {
-        assertThat(request("GET " + "n".repeat(128))).isInstanceOf(Command.Get.class);
-        assertThat(refused("GET " + "n".repeat(129)).message()).contains("(129 bytes)");
+        assertThat(request("GET " + "n".repeat(249))).isInstanceOf(Command.Get.class);
+        assertThat(refused("GET " + "n".repeat(250)).message()).contains("(250 bytes)");
     }
 
     @ParameterizedTest

@@ -8,7 +8,7 @@ class TopicNameTest {
 
     @Test
     void aNameThatIsTooLongIsReportedWithItsLength() {
-        assertThatThrownBy(() -> TopicName.check("a".repeat(129)))
+        assertThatThrownBy(() -> TopicName.check("a".repeat(250)))
                 .hasMessageEndingWith("got '" + "a".repeat(40) + "'... (129 characters)");
     }
 

@@ -6,6 +6,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.pcollections.PSortedMap;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
@@ -20,7 +22,8 @@ import org.pcollections.TreePSet;
  * with many topics.
  *
  * @param clusterId the id of the cluster; empty until the cluster is founded
- * @param version the number of commands applied, including refused ones
+ * @param version the number of commands applied, including refused ones, plus one for each
+ *     partition after the first that was ever created
  * @param replicationFactor the target number of replicas per segment, if there are enough nodes
  * @param ackQuorum the number of replicas that must store an entry before it is acknowledged, if
  *     the segment has that many
@@ -30,11 +33,12 @@ import org.pcollections.TreePSet;
  *     reuses an epoch
  * @param nodes the registered nodes, by id
  * @param draining the ids of the nodes that accept no new segments during their current boot
- * @param topics the topics, by name
+ * @param topics the partitions of all topics, by {@linkplain TopicName#ofPartition stored name}
  * @param proposals the outcomes of each node's most recent proposals
  * @param featureLevel the highest {@link FeatureLevel} that any command has required; a member that
  *     does not support it cannot read the cluster's log
  * @param retention the retention rule for topics that have no rule of their own
+ * @param kafkaAddresses the addresses that nodes advertise to Kafka clients, by node id
  */
 public record ClusterMetadata(
         String clusterId,
@@ -48,7 +52,8 @@ public record ClusterMetadata(
         SortedMap<String, TopicMetadata> topics,
         SortedMap<Integer, ProposalHistory> proposals,
         int featureLevel,
-        RetentionRule retention) {
+        RetentionRule retention,
+        SortedMap<Integer, KafkaAddress> kafkaAddresses) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -94,6 +99,36 @@ public record ClusterMetadata(
                 RetentionRule.EVERYTHING);
     }
 
+    /** Creates a state in which no node has a Kafka address. */
+    public ClusterMetadata(
+            String clusterId,
+            long version,
+            int replicationFactor,
+            int ackQuorum,
+            int lastInitialLeader,
+            long epochFloor,
+            SortedMap<Integer, NodeMetadata> nodes,
+            SortedSet<Integer> draining,
+            SortedMap<String, TopicMetadata> topics,
+            SortedMap<Integer, ProposalHistory> proposals,
+            int featureLevel,
+            RetentionRule retention) {
+        this(
+                clusterId,
+                version,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                Collections.emptySortedMap());
+    }
+
     public ClusterMetadata {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(retention, "retention");
@@ -101,6 +136,7 @@ public record ClusterMetadata(
         draining = draining instanceof PSortedSet<Integer> same ? same : TreePSet.from(draining);
         topics = shared(topics);
         proposals = shared(proposals);
+        kafkaAddresses = shared(kafkaAddresses);
     }
 
     /** A map that cannot change, and whose changed copies share all but a path with it. */
@@ -246,6 +282,22 @@ public record ClusterMetadata(
         return Optional.ofNullable(topics.get(name));
     }
 
+    /** Returns all partitions of a topic in order, or an empty list if there is no such topic. */
+    public List<TopicMetadata> partitionsOf(String topic) {
+        TopicMetadata first = topics.get(topic);
+        if (first == null || first.partition() > 0) {
+            return List.of();
+        }
+        return IntStream.range(0, first.partitions())
+                .mapToObj(index -> topics.get(TopicName.ofPartition(topic, index)))
+                .toList();
+    }
+
+    /** Returns the address that the node advertises to Kafka clients, if it has one. */
+    public Optional<KafkaAddress> kafkaAddress(int nodeId) {
+        return Optional.ofNullable(kafkaAddresses.get(nodeId));
+    }
+
     public Optional<SegmentMetadata> segment(SegmentId id) {
         return topic(id.topic()).flatMap(topic -> topic.segment(id.number()));
     }
@@ -255,6 +307,14 @@ public record ClusterMetadata(
 
     /** After one command more, whatever becomes of it: it is in the log. */
     private ClusterMetadata behind(MetadataCommand command) {
+        return withNextVersion(Math.max(featureLevel, command.featureLevel()));
+    }
+
+    ClusterMetadata withNextVersion() {
+        return withNextVersion(featureLevel);
+    }
+
+    private ClusterMetadata withNextVersion(int level) {
         return new ClusterMetadata(
                 clusterId,
                 version + 1,
@@ -266,8 +326,9 @@ public record ClusterMetadata(
                 draining,
                 topics,
                 proposals,
-                Math.max(featureLevel, command.featureLevel()),
-                retention);
+                level,
+                retention,
+                kafkaAddresses);
     }
 
     ClusterMetadata founded(MetadataCommand.FoundCluster by) {
@@ -283,7 +344,8 @@ public record ClusterMetadata(
                 topics,
                 proposals,
                 featureLevel,
-                retention);
+                retention,
+                kafkaAddresses);
     }
 
     ClusterMetadata withReplicationFactor(int replicas) {
@@ -299,7 +361,8 @@ public record ClusterMetadata(
                 topics,
                 proposals,
                 featureLevel,
-                retention);
+                retention,
+                kafkaAddresses);
     }
 
     ClusterMetadata withRetention(RetentionRule rule) {
@@ -315,7 +378,8 @@ public record ClusterMetadata(
                 topics,
                 proposals,
                 featureLevel,
-                rule);
+                rule,
+                kafkaAddresses);
     }
 
     ClusterMetadata withNodes(
@@ -332,7 +396,36 @@ public record ClusterMetadata(
                 topics,
                 proposals,
                 featureLevel,
-                retention);
+                retention,
+                kafkaAddresses);
+    }
+
+    ClusterMetadata withKafkaAddress(int nodeId, Optional<KafkaAddress> address) {
+        return new ClusterMetadata(
+                clusterId,
+                version,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                address.isPresent()
+                        ? with(kafkaAddresses, nodeId, address.get())
+                        : without(kafkaAddresses, nodeId));
+    }
+
+    /** Applies a change to every partition of the topic that the given one belongs to. */
+    ClusterMetadata withEachPartition(TopicMetadata member, UnaryOperator<TopicMetadata> change) {
+        ClusterMetadata next = this;
+        for (TopicMetadata partition : partitionsOf(member.topicName())) {
+            next = next.withTopic(change.apply(partition));
+        }
+        return next;
     }
 
     ClusterMetadata withTopic(TopicMetadata topic) {
@@ -353,7 +446,8 @@ public record ClusterMetadata(
                 newTopics,
                 proposals,
                 featureLevel,
-                retention);
+                retention,
+                kafkaAddresses);
     }
 
     private ClusterMetadata withProposals(SortedMap<Integer, ProposalHistory> newProposals) {
@@ -369,6 +463,7 @@ public record ClusterMetadata(
                 topics,
                 newProposals,
                 featureLevel,
-                retention);
+                retention,
+                kafkaAddresses);
     }
 }

@@ -101,6 +101,12 @@ final class Commands {
         if (command instanceof MetadataCommand.SealWithSize sized) {
             return SegmentCommands.recordSize(apply(state, sized.seal()), sized);
         }
+        if (command instanceof PartitionCommand onPartitions) {
+            return PartitionCommands.apply(state, onPartitions);
+        }
+        if (command instanceof SetKafkaAddress set) {
+            return NodeCommands.setKafkaAddress(state, set);
+        }
         if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);
         }
@@ -119,5 +125,15 @@ final class Commands {
             ClusterMetadata state, RefusalCode code, Object expected, Object found) {
         return new Transition(
                 state, new Outcome.Refused(code, String.valueOf(expected), String.valueOf(found)));
+    }
+
+    static void requireReplicas(int replicas) {
+        if (replicas < 0 || replicas > ClusterMetadata.REPLICAS_MAX) {
+            throw new IllegalArgumentException(
+                    "the number of replicas must be between 1 and "
+                            + ClusterMetadata.REPLICAS_MAX
+                            + ", or 0 for the cluster default, got "
+                            + replicas);
+        }
     }
 }

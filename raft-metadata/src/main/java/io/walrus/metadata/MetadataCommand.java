@@ -14,7 +14,7 @@ public sealed interface MetadataCommand {
 
     /**
      * Returns the name of the only topic that this command can change, apart from that topic's
-     * groups. Returns empty if the command is not about a single topic.
+     * groups and partitions. Returns empty if the command is not about a single topic.
      */
     default Optional<String> about() {
         return Optional.empty();
@@ -131,7 +131,7 @@ public sealed interface MetadataCommand {
 
         @Override
         public int featureLevel() {
-            return GroupTopic.isOne(name) ? FeatureLevel.GROUPS : placement.featureLevel();
+            return Math.max(TopicName.featureLevel(name), placement.featureLevel());
         }
 
         @Override
@@ -140,7 +140,7 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** Deletes a topic, provided that it still has the given id. */
+    /** Deletes a topic with all its partitions, provided that it still has the given id. */
     record DeleteTopic(String name, long topicId) implements MetadataCommand {
         public DeleteTopic {
             Objects.requireNonNull(name, "name");
@@ -382,7 +382,7 @@ public sealed interface MetadataCommand {
     record SetReplicas(String topic, long topicId, int replicas) implements MetadataCommand {
         public SetReplicas {
             Objects.requireNonNull(topic, "topic");
-            requireReplicas(replicas);
+            Commands.requireReplicas(replicas);
             if (topic.isEmpty() && replicas == 0) {
                 throw new IllegalArgumentException("a cluster must have at least 1 replica, got 0");
             }
@@ -554,6 +554,14 @@ public sealed interface MetadataCommand {
     /** Changes nothing. A proposer that sees it applied has also seen every earlier command. */
     record Barrier() implements MetadataCommand {}
 
+    /** A command that requires {@link FeatureLevel#RECORDS}. */
+    sealed interface OfRecords extends MetadataCommand permits PartitionCommand, SetKafkaAddress {
+        @Override
+        default int featureLevel() {
+            return FeatureLevel.RECORDS;
+        }
+    }
+
     /**
      * The leader and the replicas of a new segment.
      *
@@ -577,16 +585,6 @@ public sealed interface MetadataCommand {
 
     private static int levelOf(Optional<Placement> next) {
         return next.map(Placement::featureLevel).orElse(FeatureLevel.FIRST);
-    }
-
-    private static void requireReplicas(int replicas) {
-        if (replicas < 0 || replicas > ClusterMetadata.REPLICAS_MAX) {
-            throw new IllegalArgumentException(
-                    "the number of replicas must be between 1 and "
-                            + ClusterMetadata.REPLICAS_MAX
-                            + ", or 0 for the cluster default, got "
-                            + replicas);
-        }
     }
 
     private static void requireCount(long count) {

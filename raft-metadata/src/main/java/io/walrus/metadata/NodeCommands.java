@@ -81,6 +81,17 @@ final class NodeCommands {
                                         : Commands.unchanged(state));
     }
 
+    static Transition setKafkaAddress(ClusterMetadata state, SetKafkaAddress command) {
+        int id = command.nodeId();
+        return checkBoot(state, id, command.storeId(), command.boot())
+                .orElseGet(
+                        () ->
+                                state.kafkaAddress(id).equals(command.address())
+                                        ? Commands.unchanged(state)
+                                        : Commands.changed(
+                                                state.withKafkaAddress(id, command.address())));
+    }
+
     /** A refusal unless the node is registered with that store in that boot. */
     private static Optional<Transition> checkBoot(
             ClusterMetadata state, int nodeId, String storeId, long boot) {
@@ -160,8 +171,9 @@ final class NodeCommands {
         }
         return Commands.changed(
                 state.withNodes(
-                        ClusterMetadata.without(state.nodes(), node.id()),
-                        state.drainingWithout(node.id())));
+                                ClusterMetadata.without(state.nodes(), node.id()),
+                                state.drainingWithout(node.id()))
+                        .withKafkaAddress(node.id(), Optional.empty()));
     }
 
     private static Optional<SegmentId> segmentThat(

@@ -51,7 +51,9 @@ public enum RefusalCode {
     /** A member runs a release that does not support the command, and must be upgraded first. */
     NODE_TOO_OLD(true),
     /** The command is too large, or too many proposals are pending. */
-    TOO_MUCH(true);
+    TOO_MUCH(true),
+    /** The settings would exceed the limits of {@link TopicSettings}. */
+    TOO_MANY_SETTINGS(false);
 
     private final boolean retryable;
 

@@ -34,6 +34,24 @@ public final class ReplicaPlacement {
     }
 
     /**
+     * Returns the placements for the first segments of new partitions, whose leaders follow each
+     * other in rotation.
+     *
+     * @param asked the requested number of replicas, or 0 for the cluster default
+     * @param leader the leader of the first of them
+     */
+    public static List<Placement> spread(
+            ClusterMetadata view, int asked, int leader, int count, Collection<Integer> live) {
+        List<Placement> placements = new ArrayList<>(count);
+        for (int next = leader;
+                placements.size() < count;
+                next = LeaderRotation.next(next, live).orElse(leader)) {
+            placements.add(first(view, asked, next, live));
+        }
+        return placements;
+    }
+
+    /**
      * Where too few nodes live, members that may come back fill up to two: nothing is acknowledged
      * before one of them has.
      *

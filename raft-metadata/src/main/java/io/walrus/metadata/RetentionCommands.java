@@ -23,7 +23,8 @@ final class RetentionCommands {
         }
         return topic.retention().equals(command.rule())
                 ? Commands.unchanged(state)
-                : Commands.changed(state.withTopic(topic.withRetention(command.rule())));
+                : Commands.changed(
+                        state.withEachPartition(topic, one -> one.withRetention(command.rule())));
     }
 
     /**
@@ -39,7 +40,9 @@ final class RetentionCommands {
             return Commands.unchanged(state);
         }
         RetentionRule rule = state.retentionOf(topic);
-        if (!rule.equals(command.rule())) {
+        boolean isTrimmed =
+                topic.isBehind(topic.beginning(), command.before()) && topic.trim().isPresent();
+        if (!isTrimmed && !rule.equals(command.rule())) {
             return Commands.refused(state, RefusalCode.WRONG_STATE, command.rule(), rule);
         }
         if (command.before() > topic.lastSegment().number()) {
@@ -61,7 +64,7 @@ final class RetentionCommands {
         }
         Optional<Map.Entry<String, CursorPosition>> reader =
                 topic.namedCursors().entrySet().stream()
-                        .filter(cursor -> rule.unread())
+                        .filter(cursor -> rule.unread() && !isTrimmed)
                         .filter(cursor -> !topic.isBehind(cursor.getValue(), command.before()))
                         .findFirst();
         return reader.isPresent()

@@ -10,7 +10,9 @@ import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.stream.Collectors;
 
 /** The rules of the commands that add and remove topics and move their cursors. */
 final class TopicCommands {
@@ -18,11 +20,7 @@ final class TopicCommands {
 
     static Transition create(ClusterMetadata state, CreateTopic command) {
         if (!TopicName.isValid(command.name())) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.INVALID_NAME,
-                    "1-128 of [A-Za-z0-9._-]",
-                    command.name().length() + " characters");
+            return invalidName(state, command.name());
         }
         if (state.topics().containsKey(command.name())) {
             return Commands.unchanged(state);
@@ -56,13 +54,16 @@ final class TopicCommands {
             return Commands.refused(
                     state, RefusalCode.UNKNOWN_TOPIC, "topic id " + command.topicId(), topic.id());
         }
-        SortedMap<String, TopicMetadata> topics =
-                ClusterMetadata.without(state.topics(), topic.name());
-        return Commands.changed(
-                state.withTopics(
-                        topics,
-                        state.lastInitialLeader(),
-                        Math.max(state.epochFloor(), topic.epoch())));
+        if (topic.partition() > 0) {
+            return Commands.refused(state, RefusalCode.INVALID_NAME, "a whole topic", topic.name());
+        }
+        SortedMap<String, TopicMetadata> topics = state.topics();
+        long epochFloor = state.epochFloor();
+        for (TopicMetadata partition : state.partitionsOf(topic.name())) {
+            topics = ClusterMetadata.without(topics, partition.name());
+            epochFloor = Math.max(epochFloor, partition.epoch());
+        }
+        return Commands.changed(state.withTopics(topics, state.lastInitialLeader(), epochFloor));
     }
 
     static Transition checkpoint(ClusterMetadata state, CheckpointCursor command) {
@@ -102,7 +103,7 @@ final class TopicCommands {
         if (topic == null) {
             return gone(state, command.topic());
         }
-        if (!TopicName.isValid(command.name())) {
+        if (!TopicName.isValidForCursor(command.name())) {
             return Commands.refused(
                     state,
                     RefusalCode.INVALID_NAME,
@@ -158,9 +159,10 @@ final class TopicCommands {
     private static boolean isFormerBeginning(
             TopicMetadata topic, MoveCursor command, CursorPosition at) {
         return at == null
-                && command.from().offset() == 0
-                && topic.isRemoved(command.from().segment())
-                && TopicName.isValid(command.name())
+                && (topic.trim().isPresent()
+                        ? command.from().compareTo(topic.beginning()) < 0
+                        : command.from().offset() == 0 && topic.isRemoved(command.from().segment()))
+                && TopicName.isValidForCursor(command.name())
                 && topic.namedCursors().size() < Cursors.NAMED_MAX;
     }
 
@@ -171,7 +173,8 @@ final class TopicCommands {
         }
         return topic.reads() == command.rule()
                 ? Commands.unchanged(state)
-                : Commands.changed(state.withTopic(topic.withReads(command.rule())));
+                : Commands.changed(
+                        state.withEachPartition(topic, one -> one.withReads(command.rule())));
     }
 
     static Transition setReplicas(ClusterMetadata state, SetReplicas command) {
@@ -189,13 +192,17 @@ final class TopicCommands {
                 : Commands.changed(withReplicas(state, topic, command.replicas()));
     }
 
-    /** Sets the number for a topic and for the state topics of its groups. */
+    /** Sets the number for all partitions of a topic and for the state topics of its groups. */
     private static ClusterMetadata withReplicas(
             ClusterMetadata state, TopicMetadata topic, int replicas) {
-        ClusterMetadata next = state.withTopic(topic.withReplicas(replicas));
+        ClusterMetadata next = state.withEachPartition(topic, one -> one.withReplicas(replicas));
+        Set<Long> ids =
+                state.partitionsOf(topic.topicName()).stream()
+                        .map(TopicMetadata::id)
+                        .collect(Collectors.toSet());
         for (TopicMetadata other : state.topics().values()) {
             if (GroupTopic.of(other.name())
-                    .filter(group -> group.topicId() == topic.id())
+                    .filter(group -> ids.contains(group.topicId()))
                     .isPresent()) {
                 next = next.withTopic(other.withReplicas(replicas));
             }
@@ -211,5 +218,18 @@ final class TopicCommands {
 
     static Transition gone(ClusterMetadata state, String name) {
         return Commands.refused(state, RefusalCode.UNKNOWN_TOPIC, name, "no such topic");
+    }
+
+    /** Refusals are part of the hashed state, so the text of earlier levels must not change. */
+    static Transition invalidName(ClusterMetadata state, String name) {
+        int lengthMax =
+                state.featureLevel() < FeatureLevel.RECORDS
+                        ? TopicName.SHORT_LENGTH_MAX
+                        : TopicName.LENGTH_MAX;
+        return Commands.refused(
+                state,
+                RefusalCode.INVALID_NAME,
+                "1-" + lengthMax + " of [A-Za-z0-9._-]",
+                name.length() + " characters");
     }
 }

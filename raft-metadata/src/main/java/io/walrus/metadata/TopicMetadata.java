@@ -10,9 +10,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The metadata of one topic.
+ * The metadata of one partition of a topic. All partitions of a topic have the same read rule,
+ * replicas, retention, number of partitions and settings.
  *
- * @param name the topic's name
+ * @param name the {@linkplain TopicName#ofPartition stored name} of the partition
  * @param id distinguishes the topic from a deleted one with the same name; never reused
  * @param segments the retained segments, numbered consecutively; only the last can be open
  * @param cursor the latest checkpoint of the shared cursor; the segment's leader may be ahead of it
@@ -22,6 +23,10 @@ import java.util.TreeMap;
  * @param retention the retention rule, or empty for the cluster default
  * @param removedCounts the entry counts of up to {@value #REMOVED_MAX} recently removed segments,
  *     newest last, from which readers learn how many entries they missed
+ * @param partitions the number of partitions of the whole topic
+ * @param settings see {@link TopicSettings}
+ * @param trim the latest trim, if any; readers use {@link #beginning()} and {@link #startOffset()}
+ * @param producers the latest producer checkpoint, if any
  */
 public record TopicMetadata(
         String name,
@@ -32,7 +37,11 @@ public record TopicMetadata(
         ReadRule reads,
         int replicas,
         Optional<RetentionRule> retention,
-        List<Long> removedCounts) {
+        List<Long> removedCounts,
+        int partitions,
+        SortedMap<String, String> settings,
+        Optional<TrimPoint> trim,
+        Optional<ProducerCheckpoint> producers) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -42,12 +51,42 @@ public record TopicMetadata(
         Objects.requireNonNull(cursor, "cursor");
         Objects.requireNonNull(reads, "reads");
         Objects.requireNonNull(retention, "retention");
+        Objects.requireNonNull(trim, "trim");
+        Objects.requireNonNull(producers, "producers");
+        settings = TopicSettings.checked(settings);
         segments = List.copyOf(segments);
         removedCounts = List.copyOf(removedCounts);
         namedCursors = Collections.unmodifiableSortedMap(new TreeMap<>(namedCursors));
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic with one partition and no settings. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                1,
+                Collections.emptySortedMap(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Creates a topic that uses the cluster's default number of replicas. */
@@ -74,34 +113,174 @@ public record TopicMetadata(
 
     TopicMetadata withSegments(List<SegmentMetadata> next) {
         return new TopicMetadata(
-                name, id, next, cursor, namedCursors, reads, replicas, retention, removedCounts);
+                name,
+                id,
+                next,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
     }
 
     TopicMetadata withCursor(CursorPosition next) {
         return new TopicMetadata(
-                name, id, segments, next, namedCursors, reads, replicas, retention, removedCounts);
+                name,
+                id,
+                segments,
+                next,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
     }
 
     TopicMetadata withNamedCursor(String cursorName, CursorPosition next) {
         TreeMap<String, CursorPosition> cursors = new TreeMap<>(namedCursors);
         cursors.put(cursorName, next);
         return new TopicMetadata(
-                name, id, segments, cursor, cursors, reads, replicas, retention, removedCounts);
+                name,
+                id,
+                segments,
+                cursor,
+                cursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
     }
 
     TopicMetadata withReads(ReadRule next) {
         return new TopicMetadata(
-                name, id, segments, cursor, namedCursors, next, replicas, retention, removedCounts);
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                next,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
     }
 
     TopicMetadata withReplicas(int next) {
         return new TopicMetadata(
-                name, id, segments, cursor, namedCursors, reads, next, retention, removedCounts);
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                next,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
     }
 
     TopicMetadata withRetention(Optional<RetentionRule> next) {
         return new TopicMetadata(
-                name, id, segments, cursor, namedCursors, reads, replicas, next, removedCounts);
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                next,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers);
+    }
+
+    TopicMetadata withPartitions(int next) {
+        return new TopicMetadata(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                next,
+                settings,
+                trim,
+                producers);
+    }
+
+    TopicMetadata withSettings(SortedMap<String, String> next) {
+        return new TopicMetadata(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                next,
+                trim,
+                producers);
+    }
+
+    TopicMetadata withTrim(TrimPoint next) {
+        return new TopicMetadata(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                Optional.of(next),
+                producers);
+    }
+
+    TopicMetadata withProducers(ProducerCheckpoint next) {
+        return new TopicMetadata(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                Optional.of(next));
     }
 
     /** Without the segments before that one, which are sealed. */
@@ -118,7 +297,28 @@ public record TopicMetadata(
                 reads,
                 replicas,
                 retention,
-                counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size()));
+                counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size()),
+                partitions,
+                settings,
+                trim,
+                producers);
+    }
+
+    /** Returns the name of the topic that this partition belongs to. */
+    public String topicName() {
+        return TopicName.topicOf(name);
+    }
+
+    /** Returns the number of this partition, starting at 0. */
+    public int partition() {
+        return TopicName.partitionOf(name);
+    }
+
+    /**
+     * Returns whether the cluster keeps its own state in this topic, which clients cannot write.
+     */
+    public boolean isInternal() {
+        return GroupTopic.isOne(name) || OffsetsTopic.isOne(name);
     }
 
     /** Returns the oldest retained segment. */
@@ -126,9 +326,28 @@ public record TopicMetadata(
         return segments.get(0);
     }
 
-    /** Returns the position of the oldest retained entry. */
+    /** Returns the position of the oldest entry that is neither removed nor trimmed. */
     public CursorPosition beginning() {
-        return new CursorPosition(firstSegment().number(), 0);
+        if (!isTrimRetained()) {
+            return new CursorPosition(firstSegment().number(), 0);
+        }
+        // Unless every append is synced, a power failure can shorten the segment after the trim.
+        CursorPosition place = trim.orElseThrow().place();
+        OptionalLong count = segment(place.segment()).orElseThrow().count();
+        return place.within(place.segment(), count.orElse(Long.MAX_VALUE));
+    }
+
+    /** Returns the topic offset of the entry at {@link #beginning()}. */
+    public long startOffset() {
+        if (!isTrimRetained()) {
+            return firstSegment().baseOffset().orElse(0);
+        }
+        TrimPoint point = trim.orElseThrow();
+        return point.offset() - point.place().offset() + beginning().offset();
+    }
+
+    private boolean isTrimRetained() {
+        return trim.isPresent() && !isRemoved(trim.get().place().segment());
     }
 
     /** Returns whether retention has removed the given segment. */

@@ -26,4 +26,34 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
     public static ViewChange whole(ClusterMetadata view) {
         return new ViewChange(view, Optional.empty());
     }
+
+    /** Returns the change that a command made when it turned one state into the next. */
+    public static ViewChange of(
+            ClusterMetadata before, MetadataCommand command, ClusterMetadata next) {
+        if (next.nodes() != before.nodes()
+                || next.draining() != before.draining()
+                || command instanceof MetadataCommand.SetReplicas) {
+            return whole(next);
+        }
+        Set<String> names = new TreeSet<>();
+        if (next.topics() != before.topics()) {
+            String about = command.about().orElseThrow();
+            names.add(about);
+            if (isAboutAllPartitions(command)) {
+                String topic = TopicName.topicOf(about);
+                before.partitionsOf(topic).forEach(partition -> names.add(partition.name()));
+                next.partitionsOf(topic).forEach(partition -> names.add(partition.name()));
+            }
+        }
+        return new ViewChange(next, Optional.of(names));
+    }
+
+    private static boolean isAboutAllPartitions(MetadataCommand command) {
+        return command instanceof MetadataCommand.DeleteTopic
+                || command instanceof MetadataCommand.SetReads
+                || command instanceof MetadataCommand.SetRetention
+                || command instanceof PartitionCommand.CreatePartitionedTopic
+                || command instanceof PartitionCommand.AddPartitions
+                || command instanceof PartitionCommand.ChangeSettings;
+    }
 }

@@ -45,7 +45,7 @@ public final class TopicOffsets {
 
     /** The topic offset of the oldest entry that can be read. */
     public static long startOf(TopicMetadata topic) {
-        return firstBase(topic);
+        return topic.startOffset();
     }
 
     /**

@@ -9,11 +9,14 @@ import java.util.Optional;
  * <p>{@code e.<topic>.<id>.<number>} is a segment, {@code c.<topic>.<id>} a cursor log. The numbers
  * follow the last dots, and the first letter tells the kind, so no two of them meet whatever a
  * topic is called. The id keeps a topic apart from a deleted one of the same name.
+ *
+ * <p>The log engine does not allow {@code @}, so the number of a partition follows the id instead:
+ * {@code orders@3} with id 17 is written {@code orders.17-3}.
  */
 final class SegmentStreams {
 
-    /** Longest stream name: two letters, a topic of 128, and behind two dots a long and an int. */
-    static final int NAME_LENGTH_MAX = 2 + 128 + 1 + 19 + 1 + 10;
+    /** The longest stream name: its kind, a topic, an id, a partition and a segment number. */
+static final int NAME_LENGTH_MAX = 200;
 
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
@@ -23,12 +26,11 @@ final class SegmentStreams {
     private SegmentStreams() {}
 
     static String streamOf(StoredSegment segment) {
-        StoredTopic topic = segment.topic();
-        return "e." + topic.name() + "." + topic.id() + "." + segment.number();
+        return "e." + nameAndId(segment.topic()) + "." + segment.number();
     }
 
     static String cursorStreamOf(StoredTopic topic) {
-        return CURSOR_PREFIX + topic.name() + "." + topic.id();
+        return CURSOR_PREFIX + nameAndId(topic);
     }
 
     /** The name of the empty stream that exists while a damaged copy is being replaced. */
@@ -58,13 +60,19 @@ final class SegmentStreams {
                 : segmentOf(stream).map(StoredSegment::topic);
     }
 
-    private static Optional<StoredTopic> topicIn(String nameAndId) {
-        int dot = nameAndId.lastIndexOf('.');
-        return dot < 1
-                ? Optional.empty()
-                : Optional.of(
-                        new StoredTopic(
-                                nameAndId.substring(0, dot),
-                                Long.parseLong(nameAndId.substring(dot + 1))));
+    private static String nameAndId(StoredTopic topic) {
+    Partition partition = Partition.of(topic.name());
+    return partition.topic() + "." + topic.id() + (partition.index() == 0 ? "" : "-" + partition.index());
+}
+
+private static Optional<StoredTopic> topicIn(String nameAndId) {
+    int dot = nameAndId.lastIndexOf('.');
+    if (dot < 1) {
+        return Optional.empty();
     }
+    int dash = nameAndId.indexOf('-', dot);
+    int index = dash < 0 ? 0 : Integer.parseInt(nameAndId.substring(dash + 1));
+    long id = Long.parseLong(nameAndId, dot + 1, dash < 0 ? nameAndId.length() : dash, 10);
+    return Optional.of(new StoredTopic(new Partition(nameAndId.substring(0, dot), index).storedName(), id));
+}
 }

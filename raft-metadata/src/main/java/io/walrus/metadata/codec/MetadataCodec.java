@@ -161,6 +161,9 @@ public final class MetadataCodec {
         if (!state.has("retention")) {
             state.set("retention", json.valueToTree(RetentionRule.EVERYTHING));
         }
+        if (!state.has("kafkaAddresses")) {
+            state.putObject("kafkaAddresses");
+        }
         state.path("nodes").forEach(MetadataCodec::withRaftName);
         state.path("topics").forEach(MetadataCodec::completeTopic);
     }
@@ -178,6 +181,10 @@ public final class MetadataCodec {
                 fields.putNull("retention");
             }
             withList(fields, "removedCounts");
+            fields.putIfAbsent("partitions", fields.numberNode(1));
+            fields.putIfAbsent("settings", fields.objectNode());
+            fields.putIfAbsent("trim", fields.nullNode());
+            fields.putIfAbsent("producers", fields.nullNode());
             fields.path("segments").forEach(segment -> completeSegment((ObjectNode) segment));
         }
     }

@@ -4,12 +4,18 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.metadata.TrimPoint;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SortedSet;
 
 /**
@@ -49,6 +55,16 @@ final class TypeNames {
         @JsonSubTypes.Type(
                 value = MetadataCommand.UseFeatureLevel.class,
                 name = "use-feature-level"),
+        @JsonSubTypes.Type(
+                value = PartitionCommand.CreatePartitionedTopic.class,
+                name = "create-partitioned-topic"),
+        @JsonSubTypes.Type(value = PartitionCommand.AddPartitions.class, name = "add-partitions"),
+        @JsonSubTypes.Type(value = PartitionCommand.ChangeSettings.class, name = "change-settings"),
+        @JsonSubTypes.Type(value = PartitionCommand.Trim.class, name = "trim"),
+        @JsonSubTypes.Type(
+                value = PartitionCommand.CheckpointProducers.class,
+                name = "checkpoint-producers"),
+        @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier")
     })
     interface OfCommands {}
@@ -69,7 +85,9 @@ final class TypeNames {
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = FirstLevel.class)
                     int featureLevel,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = KeepsEverything.class)
-                    RetentionRule retention) {}
+                    RetentionRule retention,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY)
+                    SortedMap<Integer, KafkaAddress> kafkaAddresses) {}
 
     /** A node that was never moved, likewise. */
     record OfNodes(@JsonInclude(JsonInclude.Include.NON_EMPTY) String raftName) {}
@@ -83,7 +101,12 @@ final class TypeNames {
     record OfTopics(
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) int replicas,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RetentionRule> retention,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Long> removedCounts) {}
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Long> removedCounts,
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = OnePartition.class)
+                    int partitions,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> settings,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<TrimPoint> trim,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProducerCheckpoint> producers) {}
 
     /** What Jackson leaves out: whatever this says is equal to it. */
     static final class FirstLevel {
@@ -108,6 +131,19 @@ final class TypeNames {
         @Override
         public int hashCode() {
             return RetentionRule.EVERYTHING.hashCode();
+        }
+    }
+
+    /** Likewise. */
+    static final class OnePartition {
+        @Override
+        public boolean equals(Object partitions) {
+            return Integer.valueOf(1).equals(partitions);
+        }
+
+        @Override
+        public int hashCode() {
+            return 1;
         }
     }
 }

@@ -10,15 +10,14 @@ import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Proposal;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.FullDisk;
 import io.walrus.metadata.raft.storage.StateFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -118,22 +117,11 @@ public final class MetadataStateMachine extends StateMachineAdapter {
                         : codec.decodeProposal(FileLogStorage.bytesOf(entries.getData()));
         ClusterMetadata.Transition step = state.apply(proposal);
         hashLater(step.next());
-        publish(state, step.next(), proposal.command());
+        published.publish(ViewChange.of(state, proposal.command(), step.next()));
         if (closure != null) {
             closure.applied(step.outcome());
         }
         return step.next();
-    }
-
-    private void publish(ClusterMetadata before, ClusterMetadata next, MetadataCommand command) {
-        boolean isAboutNodes =
-                next.nodes() != before.nodes() || next.draining() != before.draining();
-        if (isAboutNodes || command instanceof MetadataCommand.SetReplicas) {
-            published.publish(next);
-        } else {
-            published.publish(
-                    next, next.topics() == before.topics() ? Optional.empty() : command.about());
-        }
     }
 
     /**

@@ -36,7 +36,10 @@ public final class PublishedView {
     private final TreeMap<Long, List<Runnable>> waiters = new TreeMap<>();
     private volatile ClusterMetadata view = ClusterMetadata.EMPTY;
 
-    /** The topics that changed since the listeners were told; its lock is held for one addition. */
+    /**
+     * The topics that changed since the listeners were told; its lock also guards writes of the
+     * view.
+     */
     private final Set<String> untold = new HashSet<>();
 
     private boolean isAllUntold;
@@ -52,30 +55,35 @@ public final class PublishedView {
 
     /** Any part of it may have changed. */
     public void publish(ClusterMetadata next) {
-        view = next;
-        synchronized (untold) {
-            isAllUntold = true;
-        }
-        tellAll(next);
+        publish(ViewChange.whole(next));
     }
 
     /** Nothing has changed but that topic, or nothing at all. */
     public void publish(ClusterMetadata next, Optional<String> topic) {
-        view = next;
-        if (!listeners.isEmpty()) {
-            topic.ifPresent(this::note);
+        publish(new ViewChange(next, Optional.of(topic.map(Set::of).orElse(Set.of()))));
+    }
+
+    /**
+     * Publishes the view together with its topics, so that no listener sees one without the other.
+     */
+    void publish(ViewChange change) {
+        synchronized (untold) {
+            view = change.view();
+            if (change.topics().isEmpty()) {
+                isAllUntold = true;
+            } else if (!listeners.isEmpty()) {
+                change.topics().get().forEach(this::note);
+            }
         }
-        tellAll(next);
+        tellAll(change.view());
     }
 
     private void note(String topic) {
-        synchronized (untold) {
-            if (untold.size() >= UNTOLD_MAX) {
-                isAllUntold = true;
-            }
-            if (!isAllUntold) {
-                untold.add(topic);
-            }
+        if (untold.size() >= UNTOLD_MAX) {
+            isAllUntold = true;
+        }
+        if (!isAllUntold) {
+            untold.add(topic);
         }
     }
 
@@ -120,7 +128,6 @@ public final class PublishedView {
         }
     }
 
-    /** A topic that is noted while this runs is told again with the next news: no harm. */
     private ViewChange news() {
         synchronized (untold) {
             Optional<Set<String>> topics =
