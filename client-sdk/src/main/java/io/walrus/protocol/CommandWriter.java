@@ -61,7 +61,8 @@ public final class CommandWriter {
     public static int marginBytes(Command command) {
         Verb verb = command.verb();
         boolean copiesEntries =
-                verb == Verb.APPENDP || verb == Verb.APPENDR
+                verb == Verb.APPENDP
+                        || verb == Verb.APPENDR
                         || verb == Verb.APPENDTO
                         || verb == Verb.BATCHTO
                         || verb.access() == Verb.Access.NODES;

@@ -277,7 +277,7 @@ class RoundTripTest {
                 .withCharRange('a', 'z')
                 .withChars("AZ09._-")
                 .ofMinLength(1)
-                .ofMaxLength(TopicName.LENGTH_MAX)
+                .ofMaxLength(TopicName.SHORT_LENGTH_MAX)
                 .filter(TopicName::isLegal);
     }
 

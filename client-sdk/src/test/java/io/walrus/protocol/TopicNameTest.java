@@ -9,7 +9,7 @@ class TopicNameTest {
     @Test
     void aNameThatIsTooLongIsReportedWithItsLength() {
         assertThatThrownBy(() -> TopicName.check("a".repeat(250)))
-                .hasMessageEndingWith("got '" + "a".repeat(40) + "'... (129 characters)");
+                .hasMessageEndingWith("got '" + "a".repeat(40) + "'... (250 characters)");
     }
 
     @Test

@@ -13,12 +13,12 @@ import java.util.function.Supplier;
  * Allows or refuses the requests of one connection.
  *
  * <p>Rules are looked up for every request, so that a token that is taken out of the file ends
- * there. One thread at a time.
+ * there. Any thread may call it.
  */
 public final class AccessGate {
 
     private final Supplier<AccessRules> rules;
-    private String hash = "";
+    private volatile String hash = "";
 
     /**
      * @param rules those in force at the moment
@@ -51,7 +51,32 @@ public final class AccessGate {
                         : Optional.of(forbidden(grants.get(), command));
     }
 
-    /** Which topics the connection may know of. */
+    /** Whether the connection has a right on a topic. On a node without tokens, it has all. */
+public boolean may(Right right, String topic) {
+    return isGranted(grants -> grants.may(right, topic));
+}
+
+/** Whether the connection has the admin right on all topics. */
+public boolean mayAdministerAll() {
+    return isGranted(Grants::mayMoveNodes);
+}
+
+/** Whether the connection has a token that is still valid, or needs none. */
+public boolean isIntroduced() {
+    return isGranted(grants -> true);
+}
+
+/** The name of the connection's token, or an empty string if it has no valid one. */
+public String name() {
+    return rules.get().ofHash(hash).map(Grants::name).orElse("");
+}
+
+private boolean isGranted(Predicate<Grants> test) {
+    AccessRules now = rules.get();
+    return !now.wantsToken() || now.ofHash(hash).filter(test).isPresent();
+}
+
+/** Which topics the connection may know of. */
     public Predicate<String> visible() {
         AccessRules now = rules.get();
         return now.wantsToken()

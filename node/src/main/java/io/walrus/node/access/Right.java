@@ -1,7 +1,7 @@
 package io.walrus.node.access;
 
 /** What a token may do to a topic. */
-enum Right {
+public enum Right {
     /** Reads entries, takes them under a cursor, moves cursors. */
     READ,
     /** Appends entries. */

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.walrus.protocol.Partition;
 import java.util.Optional;
 
 /**
@@ -16,7 +17,7 @@ import java.util.Optional;
 final class SegmentStreams {
 
     /** The longest stream name: its kind, a topic, an id, a partition and a segment number. */
-static final int NAME_LENGTH_MAX = 200;
+    static final int NAME_LENGTH_MAX = 200;
 
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
@@ -61,18 +62,23 @@ static final int NAME_LENGTH_MAX = 200;
     }
 
     private static String nameAndId(StoredTopic topic) {
-    Partition partition = Partition.of(topic.name());
-    return partition.topic() + "." + topic.id() + (partition.index() == 0 ? "" : "-" + partition.index());
-}
-
-private static Optional<StoredTopic> topicIn(String nameAndId) {
-    int dot = nameAndId.lastIndexOf('.');
-    if (dot < 1) {
-        return Optional.empty();
+        Partition partition = Partition.of(topic.name());
+        return partition.topic()
+                + "."
+                + topic.id()
+                + (partition.index() == 0 ? "" : "-" + partition.index());
     }
-    int dash = nameAndId.indexOf('-', dot);
-    int index = dash < 0 ? 0 : Integer.parseInt(nameAndId.substring(dash + 1));
-    long id = Long.parseLong(nameAndId, dot + 1, dash < 0 ? nameAndId.length() : dash, 10);
-    return Optional.of(new StoredTopic(new Partition(nameAndId.substring(0, dot), index).storedName(), id));
-}
+
+    private static Optional<StoredTopic> topicIn(String nameAndId) {
+        int dot = nameAndId.lastIndexOf('.');
+        if (dot < 1) {
+            return Optional.empty();
+        }
+        int dash = nameAndId.indexOf('-', dot);
+        int index = dash < 0 ? 0 : Integer.parseInt(nameAndId.substring(dash + 1));
+        long id = Long.parseLong(nameAndId, dot + 1, dash < 0 ? nameAndId.length() : dash, 10);
+        return Optional.of(
+                new StoredTopic(
+                        new Partition(nameAndId.substring(0, dot), index).storedName(), id));
+    }
 }
