@@ -52,31 +52,31 @@ public final class AccessGate {
     }
 
     /** Whether the connection has a right on a topic. On a node without tokens, it has all. */
-public boolean may(Right right, String topic) {
-    return isGranted(grants -> grants.may(right, topic));
-}
+    public boolean may(Right right, String topic) {
+        return isGranted(grants -> grants.may(right, topic));
+    }
 
-/** Whether the connection has the admin right on all topics. */
-public boolean mayAdministerAll() {
-    return isGranted(Grants::mayMoveNodes);
-}
+    /** Whether the connection has the admin right on all topics. */
+    public boolean mayAdministerAll() {
+        return isGranted(Grants::mayMoveNodes);
+    }
 
-/** Whether the connection has a token that is still valid, or needs none. */
-public boolean isIntroduced() {
-    return isGranted(grants -> true);
-}
+    /** Whether the connection has a token that is still valid, or needs none. */
+    public boolean isIntroduced() {
+        return isGranted(grants -> true);
+    }
 
-/** The name of the connection's token, or an empty string if it has no valid one. */
-public String name() {
-    return rules.get().ofHash(hash).map(Grants::name).orElse("");
-}
+    /** The name of the connection's token, or an empty string if it has no valid one. */
+    public String name() {
+        return rules.get().ofHash(hash).map(Grants::name).orElse("");
+    }
 
-private boolean isGranted(Predicate<Grants> test) {
-    AccessRules now = rules.get();
-    return !now.wantsToken() || now.ofHash(hash).filter(test).isPresent();
-}
+    private boolean isGranted(Predicate<Grants> test) {
+        AccessRules now = rules.get();
+        return !now.wantsToken() || now.ofHash(hash).filter(test).isPresent();
+    }
 
-/** Which topics the connection may know of. */
+    /** Which topics the connection may know of. */
     public Predicate<String> visible() {
         AccessRules now = rules.get();
         return now.wantsToken()

@@ -78,6 +78,9 @@ public final class SharedCursor {
         /** Told before the entries how many were removed that would have come before them. */
         default void missed(long count) {}
 
+        /** Called before {@link #done} for a read of records, with the place after the last one. */
+        default void endsAt(CursorPosition next) {}
+
         /** Whether the client is still connected; asked before entries are taken for it. */
         default boolean isConnected() {
             return true;
@@ -90,23 +93,31 @@ public final class SharedCursor {
     }
 
     /** A request of a reader. */
-    public record Read(int entriesMax, int bytesMax, boolean takes, Reader reader) {
+    public record Read(
+            int entriesMax, int bytesMax, boolean takes, boolean asRecords, Reader reader) {
         public static Read one(Reader reader) {
-            return new Read(1, READ_BYTES_MAX, true, reader);
+            return new Read(1, READ_BYTES_MAX, true, false, reader);
         }
 
         public static Read peek(Reader reader) {
-            return new Read(1, 1, false, reader);
+            return new Read(1, 1, false, false, reader);
         }
 
         public static Read many(int entriesMax, int bytesMax, Reader reader) {
-            return new Read(entriesMax, bytesMax, true, reader);
+            return new Read(entriesMax, bytesMax, true, false, reader);
+        }
+
+        /** Takes stored records instead of payloads, in a step of its own. */
+        public static Read records(int entriesMax, int bytesMax, Reader reader) {
+            return new Read(entriesMax, bytesMax, true, true, reader);
         }
 
         /** Whether it can share a step; the first reader sets the limit of bytes. */
         boolean mayShareStepOf(Read first, int entriesBefore) {
             return takes
                     && first.takes()
+                    && !asRecords
+                    && !first.asRecords()
                     && bytesMax >= first.bytesMax()
                     && entriesBefore + entriesMax <= READ_ENTRIES_MAX;
         }
@@ -134,6 +145,10 @@ public final class SharedCursor {
     }
 
     private final Source source;
+
+    /** The same entries as stored records. */
+    private final Source records;
+
     private final BooleanSupplier isAtLeastOnce;
     private final Runnable isBehind;
     private final Deque<Read> reads = new ArrayDeque<>();
@@ -174,6 +189,11 @@ public final class SharedCursor {
      *     #settle} later
      */
     SharedCursor(Source source, BooleanSupplier isAtLeastOnce, Runnable isBehind) {
+        this(source, source, isAtLeastOnce, isBehind);
+    }
+
+    SharedCursor(Source source, Source records, BooleanSupplier isAtLeastOnce, Runnable isBehind) {
+        this.records = records;
         this.source = source;
         this.isAtLeastOnce = isAtLeastOnce;
         this.isBehind = isBehind;
@@ -304,7 +324,8 @@ public final class SharedCursor {
         missed = place == null ? 0 : missed;
         CompletionStage<CursorPosition> at =
                 place == null ? source.cursor(term) : CompletableFuture.completedFuture(place);
-        return at.thenCompose(from -> source.read(term, from, wanted, first.bytesMax()))
+        Source entries = first.asRecords() ? records : source;
+        return at.thenCompose(from -> entries.read(term, from, wanted, first.bytesMax()))
                 .thenApply(found -> found.first(wantedBy(stillThere(served))))
                 .thenCompose(found -> store(found, storesFirst))
                 .whenComplete(
@@ -316,6 +337,9 @@ public final class SharedCursor {
                                 note(first.takes() && !storesFirst ? found.entries().size() : 0);
                                 if (first.takes() && !found.entries().isEmpty()) {
                                     tellMissed(served.get(0).reader());
+                                }
+                                if (first.asRecords()) {
+                                    first.reader().endsAt(found.next());
                                 }
                                 handOut(served, found.entries());
                             } else {

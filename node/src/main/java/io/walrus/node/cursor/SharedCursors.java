@@ -59,7 +59,10 @@ public final class SharedCursors implements Rollover.Cursors {
                 topic,
                 name ->
                         new SharedCursor(
-                                entries(name), () -> isAtLeastOnce(name), () -> behind.add(name)));
+                                entries(name),
+                                entries(name, true),
+                                () -> isAtLeastOnce(name),
+                                () -> behind.add(name)));
     }
 
     private boolean isAtLeastOnce(StoredTopic topic) {

@@ -115,7 +115,8 @@ record RoutedRequest(
     boolean isAbandoned() {
         Verb verb = command.verb();
         boolean takesEntries =
-                verb == Verb.TAKE || verb == Verb.TAKER
+                verb == Verb.TAKE
+                        || verb == Verb.TAKER
                         || verb.group() == Verb.Group.SHARED_CURSOR
                                 && verb.effect() == Verb.Effect.ONCE;
         return (takesEntries || verb == Verb.WAIT) && !isConnected.getAsBoolean();

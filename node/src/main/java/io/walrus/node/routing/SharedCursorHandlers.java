@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.SharedCursor;
@@ -9,6 +10,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +56,11 @@ final class SharedCursorHandlers {
         ask(topic, request, SharedCursor.Read.many(get.maxEntries(), get.maxBytes(), reader));
     }
 
+    void getRecords(TopicMetadata topic, RecordCommand.Get get, RoutedRequest request) {
+        var reader = new RecordReader(request);
+        ask(topic, request, SharedCursor.Read.records(get.maxEntries(), get.maxBytes(), reader));
+    }
+
     void skip(TopicMetadata topic, Command.Skip skip, RoutedRequest request) {
         StoredTopic stored = StoredTopic.of(topic);
         forwarder.toLeader(
@@ -77,6 +84,25 @@ final class SharedCursorHandlers {
 
     private void ask(TopicMetadata topic, RoutedRequest request, SharedCursor.Read ask) {
         forwarder.toLeader(request, topic, () -> cursors.of(StoredTopic.of(topic)).read(ask));
+    }
+
+    /** Replies with the records and the place after them. */
+    private final class RecordReader extends RequestReader {
+        private CursorPosition next = new CursorPosition(1, 0);
+
+        RecordReader(RoutedRequest request) {
+            super(request, Reply.Entries::new);
+        }
+
+        @Override
+        public void endsAt(CursorPosition place) {
+            next = place;
+        }
+
+        @Override
+        Reply answer(List<Buffer> entries) {
+            return new Reply.Batch(next.segment(), next.offset(), entries);
+        }
     }
 
     /** Says in front of the entries how many were missed before them. */
