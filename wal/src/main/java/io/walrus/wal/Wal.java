@@ -17,7 +17,6 @@ import io.walrus.wal.uring.Uring;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -52,8 +50,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * a cursor keep working.
  */
 public final class Wal implements Closeable {
-
-    private static final long BATCH_BYTES_MAX = 1L << 30;
 
     private final Engine engine;
     private final Disk disk;
@@ -155,7 +151,7 @@ public final class Wal implements Closeable {
      *     as for {@link #append(String, ByteBuffer)}
      */
     public long appendBatch(String topic, List<ByteBuffer> payloads) {
-        FrameBody.Batch batch = batch(payloads, 0);
+        FrameBody.Batch batch = batch(payloads);
         return engine.streamOrNew(topic).append(batch);
     }
 
@@ -194,7 +190,7 @@ public final class Wal implements Closeable {
      * #appendAsync(String, ByteBuffer)}.
      */
     public CompletionStage<Long> appendBatchAsync(String topic, List<ByteBuffer> payloads) {
-        return appendAsync(topic, batch(payloads, 0));
+        return appendAsync(topic, batch(payloads));
     }
 
     /**
@@ -204,12 +200,15 @@ public final class Wal implements Closeable {
      * <p>If the topic's last entry has a later timestamp, the batch gets that timestamp instead,
      * unless it is more than a minute in the future.
      *
+     * <p>This batch may have up to 200,000 entries. The first one with more than 2,000 raises the
+     * log to format 2, which earlier releases refuse to open.
+     *
      * @param appendedAt the time of the original append, which is stored in milliseconds. If it is
      *     not after the epoch, the log uses its own clock.
      */
     public CompletionStage<Long> appendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
-        return appendAsync(topic, batch(payloads, appendedAt.toEpochMilli()));
+        return appendAsync(topic, batch(payloads, appendedAt));
     }
 
     /**
@@ -228,50 +227,30 @@ public final class Wal implements Closeable {
     public Optional<CompletionStage<Long>> tryAppendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
         Stream stream = openStream(topic);
-        FrameBody.Batch batch = batch(payloads, appendedAt.toEpochMilli());
-        return Optional.ofNullable(stream.appendAsyncAtOnce(batch));
+        FrameBody.Batch batch = batch(payloads, appendedAt);
+        return engine.batches().isPreparedFor(batch)
+                ? Optional.ofNullable(stream.appendAsyncAtOnce(batch))
+                : Optional.empty();
     }
 
     private CompletionStage<Long> appendAsync(String topic, FrameBody.Batch batch) {
-        CompletableFuture<Long> done = engine.streamOrNew(topic).appendAsync(batch);
-        return done;
+        Stream stream = engine.streamOrNew(topic);
+        engine.batches().prepareFor(batch);
+        return stream.appendAsync(batch);
     }
 
     private Stream appendable(String topic, int payloadBytes) {
-        requireFits(payloadBytes);
+        engine.batches().requireFits(payloadBytes);
         return engine.streamOrNew(topic);
     }
 
-    private void requireFits(int payloadBytes) {
-        if (payloadBytes > engine.options().entryBytesMax()) {
-            throw new WalException(
-                    WalException.Kind.ENTRY_TOO_LARGE,
-                    "an entry must be at most %d bytes, got %d"
-                            .formatted(engine.options().entryBytesMax(), payloadBytes));
-        }
+    private FrameBody.Batch batch(List<ByteBuffer> payloads) {
+        return engine.batches().of(payloads, 0, FrameFormat.COUNT_MAX);
     }
 
-    /** With the payloads as they are now, whatever their owner does to them meanwhile. */
-    private FrameBody.Batch batch(List<ByteBuffer> payloads, long timestampMillis) {
-        ByteBuffer[] own = payloads.toArray(new ByteBuffer[0]);
-        if (own.length < 1 || own.length > FrameFormat.COUNT_MAX) {
-            throw new WalException(
-                    WalException.Kind.BATCH_REFUSED,
-                    "a batch must have between 1 and %d entries, got %d"
-                            .formatted(FrameFormat.COUNT_MAX, own.length));
-        }
-        long bytes = 0;
-        for (int n = 0; n < own.length; n++) {
-            own[n] = own[n].duplicate();
-            requireFits(own[n].remaining());
-            bytes += own[n].remaining();
-        }
-        if (bytes > BATCH_BYTES_MAX) {
-            throw new WalException(
-                    WalException.Kind.BATCH_REFUSED,
-                    "a batch must be at most %d bytes, got %d".formatted(BATCH_BYTES_MAX, bytes));
-        }
-        return new FrameBody.Batch(Arrays.asList(own), bytes, timestampMillis);
+    private FrameBody.Batch batch(List<ByteBuffer> payloads, Instant appendedAt) {
+        return engine.batches()
+                .of(payloads, appendedAt.toEpochMilli(), FrameFormat.LARGE_COUNT_MAX);
     }
 
     /**

@@ -159,12 +159,12 @@ final class DirectoryLock {
         if (version < 0) {
             throw damaged("the format file is damaged", path);
         }
-        if (version != DirectoryFormat.VERSION) {
+        if (version > DirectoryFormat.NEWEST) {
             throw new WalException(
                     Kind.NEWER_VERSION,
-                    ("the log in %s has format %d, but this version reads only format %d. "
+                    ("the log in %s has format %d, but this version reads only formats up to %d. "
                                     + "Nothing was changed. Use the version of Walrus that wrote it")
-                            .formatted(dir, version, DirectoryFormat.VERSION));
+                            .formatted(dir, version, DirectoryFormat.NEWEST));
         }
     }
 
@@ -211,7 +211,7 @@ final class DirectoryLock {
         Path path = dir.resolve(LogLayout.FORMAT);
         if (!disk.exists(path)) {
             syncAncestors(disk, dir);
-            writeMark(disk, dir, nowMillis);
+            writeMark(disk, dir, DirectoryFormat.VERSION, nowMillis);
         }
         disk.syncDirectory(dir);
     }
@@ -228,13 +228,29 @@ final class DirectoryLock {
         }
     }
 
-    private static void writeMark(Disk disk, Path dir, long nowMillis) throws IOException {
+    /**
+     * Durably raises the format of a locked directory, so that older releases refuse to open it.
+     */
+    static void raiseFormat(Disk disk, WalOptions options, int version) {
+        Path dir = options.directory();
+        try {
+            if (readVersion(disk, dir.resolve(LogLayout.FORMAT)) < version) {
+                writeMark(disk, dir, version, options.clock().millis());
+            }
+            disk.syncDirectory(dir);
+        } catch (IOException refused) {
+            throw DiskErrors.of("raise the format of the log", dir, refused);
+        }
+    }
+
+    private static void writeMark(Disk disk, Path dir, int version, long nowMillis)
+            throws IOException {
         Path fresh = dir.resolve(LogLayout.fresh(LogLayout.FORMAT));
         if (disk.exists(fresh)) {
             disk.delete(fresh);
         }
         try (DiskFile file = disk.create(fresh)) {
-            file.write(0, DirectoryFormat.bytesOf(DirectoryFormat.VERSION, nowMillis));
+            file.write(0, DirectoryFormat.bytesOf(version, nowMillis));
             file.force();
         }
         disk.rename(fresh, dir.resolve(LogLayout.FORMAT));

@@ -65,6 +65,7 @@ public final class Engine {
     private final WalOptions options;
     private final Disk disk;
     private final Closeable lock;
+    private final Batches batches;
     private final Catalog catalog;
     private final CursorStore cursors;
     private final LogHealth health;
@@ -100,6 +101,7 @@ public final class Engine {
         this.options = options;
         this.disk = disk;
         this.lock = lock;
+        this.batches = new Batches(disk, options);
         this.catalog = catalog;
         this.cursors = cursors;
         this.preparer = runtime.pool("preparer", PREPARERS);
@@ -454,6 +456,10 @@ public final class Engine {
 
     Disk disk() {
         return disk;
+    }
+
+    public Batches batches() {
+        return batches;
     }
 
     Catalog catalog() {

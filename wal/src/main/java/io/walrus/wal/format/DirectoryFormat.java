@@ -24,8 +24,16 @@ public final class DirectoryFormat {
 
     public static final int BYTES = 64;
 
-    /** The version that this program writes and reads. */
+    /** The version of a new log, which every release reads. */
     public static final int VERSION = 1;
+
+    /**
+     * The version of a log that may have frames of more than {@link FrameFormat#COUNT_MAX} entries.
+     */
+    public static final int LARGE_BATCHES = 2;
+
+    /** The newest version that this program reads. */
+    public static final int NEWEST = LARGE_BATCHES;
 
     private static final long MAGIC = 0x5355_524c_4157_4c57L; // "WLWALRUS"
     private static final int COPY_BYTES = 32;

@@ -32,8 +32,11 @@ public final class FrameFormat {
     public static final int LENGTH_BYTES = 4;
     public static final int CRC_AT = 44;
 
-    /** Most entries in one frame. */
+    /** The most entries in one frame in format 1, and in one read. */
     public static final int COUNT_MAX = 2_000;
+
+    /** The most entries in one frame in {@link DirectoryFormat#LARGE_BATCHES}. */
+    public static final int LARGE_COUNT_MAX = 200_000;
 
     private static final int MAGIC = 0x4d524657; // "WFRM"
 
@@ -98,7 +101,7 @@ public final class FrameFormat {
         return HEADER_BYTES <= frameBytes
                 && frameBytes <= room
                 && 1 <= count
-                && count <= COUNT_MAX
+                && count <= LARGE_COUNT_MAX
                 && firstOffset(from, at) >= 0;
     }
 

@@ -44,11 +44,11 @@ final class DirectoryCheck {
         int version = DirectoryFormat.versionIn(bytes);
         if (version < 0) {
             findings.damaged(format, 0, "both copies of the format marker are damaged");
-        } else if (version != DirectoryFormat.VERSION) {
+        } else if (version > DirectoryFormat.NEWEST) {
             throw new NotThereException(
                     ("the log in %s has format %d, but this version reads only "
-                                    + "format %d. Use the version of Walrus that wrote it")
-                            .formatted(dir, version, DirectoryFormat.VERSION));
+                                    + "formats up to %d. Use the version of Walrus that wrote it")
+                            .formatted(dir, version, DirectoryFormat.NEWEST));
         } else if (DirectoryFormat.damagedCopy(bytes) >= 0) {
             findings.damaged(
                     format,

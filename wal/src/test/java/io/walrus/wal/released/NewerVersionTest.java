@@ -56,7 +56,8 @@ class NewerVersionTest {
         assertThat(refused).as("the refusal of %s", name).isNotNull();
         assertThat(refused.kind()).isEqualTo(WalException.Kind.NEWER_VERSION);
         assertThat(refused)
-                .hasMessageContaining(dir + " has format 99, but this version reads only format 1")
+                .hasMessageContaining(
+                        dir + " has format 99, but this version reads only formats up to 2")
                 .hasMessageContaining("Use the version of Walrus that wrote it");
         assertThat(contents()).isEqualTo(before);
     }
