@@ -278,7 +278,7 @@ public sealed interface Command extends Request {
     record Cursor(String topic, String name) implements OnTopic {
         public Cursor {
             TopicName.check(topic);
-            TopicName.check(name);
+            TopicName.checkCursor(name);
         }
     }
 
@@ -293,7 +293,7 @@ public sealed interface Command extends Request {
     record Commit(String topic, String name, int segment, long offset) implements OnTopic {
         public Commit {
             TopicName.check(topic);
-            TopicName.check(name);
+            TopicName.checkCursor(name);
             Range.segment(segment);
             Range.offset(offset);
         }
@@ -308,7 +308,7 @@ public sealed interface Command extends Request {
             implements OnTopic {
         public Seek {
             TopicName.check(topic);
-            TopicName.check(name);
+            TopicName.checkCursor(name);
             Range.segment(segment);
             Range.offset(offset);
             Range.segment(toSegment);

@@ -222,7 +222,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     private static void checkName(String group) {
-        TopicName.check(group);
+        TopicName.checkCursor(group);
         if (group.length() > NAME_LENGTH_MAX) {
             throw new IllegalArgumentException(
                     "a group name must be at most %d characters, got %d"

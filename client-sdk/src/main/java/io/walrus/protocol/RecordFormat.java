@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.TopicRecord.Header;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 
@@ -113,6 +114,12 @@ public final class RecordFormat {
             }
         }
         return at;
+    }
+
+    /** Returns the time at an index of an encoded record, whatever the buffer's byte order. */
+    public static long timeAt(ByteBuffer bytes, int at) {
+        long raw = bytes.getLong(at);
+        return bytes.order().equals(ByteOrder.BIG_ENDIAN) ? raw : Long.reverseBytes(raw);
     }
 
     private static int varintAt(ByteBuffer bytes, int start) {

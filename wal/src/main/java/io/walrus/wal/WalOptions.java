@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * @param fileBytes the full size of a topic file, from 64 KiB to 1 GiB. The first files of a topic
  *     are smaller. The default is 64 MiB.
  * @param entryBytesMax the maximum size of a payload, from 1 byte to 1 GiB. The default is 64 MiB.
- * @param topicNameLengthMax the maximum length of a topic or cursor name, from 1 to 200 characters.
+ * @param topicNameLengthMax the maximum length of a topic or cursor name, from 1 to 300 characters.
  *     The default is 128.
  * @param retention the retention of topics that have none of their own. The default is {@link
  *     Retention#FOREVER}.
@@ -120,8 +120,8 @@ public record WalOptions(
                 "entryBytesMax must be between 1 byte and 1 GiB",
                 entryBytesMax);
         require(
-                1 <= topicNameLengthMax && topicNameLengthMax <= 200,
-                "topicNameLengthMax must be between 1 and 200",
+                1 <= topicNameLengthMax && topicNameLengthMax <= 300,
+                "topicNameLengthMax must be between 1 and 300",
                 topicNameLengthMax);
         require(1 <= inFlightMax, "inFlightMax must be at least 1", inFlightMax);
         require(1 <= inFlightBytesMax, "inFlightBytesMax must be at least 1", inFlightBytesMax);

@@ -265,7 +265,7 @@ final class BadInputTest {
                 () -> good.entryBytesMax(0),
                 () -> good.entryBytesMax((1 << 30) + 1),
                 () -> good.topicNameLengthMax(0),
-                () -> good.topicNameLengthMax(201),
+                () -> good.topicNameLengthMax(301),
                 () -> good.inFlight(0, 1),
                 () -> good.inFlight(1, 0),
                 () -> good.openFilesMax(15),

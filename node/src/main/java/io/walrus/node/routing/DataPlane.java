@@ -55,6 +55,7 @@ public final class DataPlane {
     private final NodeSurvey survey;
     private final RequestHandlers handlers;
     private final Router router;
+    private final RecordReads recordReads;
     private final Maintenance maintenance;
 
     /**
@@ -94,6 +95,7 @@ public final class DataPlane {
                         stalls,
                         memory.budget(NodeMemory.Use.REPLICATION));
         var cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
+        this.recordReads = new RecordReads(self, metadata, store, reads, cursors);
         this.rollover =
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
@@ -163,15 +165,24 @@ public final class DataPlane {
                                 replication,
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover)),
-                        new Maintenance.Requests(appends, handlers, longPolls, cursors, groups));
+                        new Maintenance.Requests(
+                                appends, handlers, longPolls, recordReads, cursors, groups));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.agreedCount(this::countOf);
-        store.whenAcked(topic -> handlers.wake(topic.name()));
+        store.whenAcked(
+                topic -> {
+                    handlers.wake(topic.name());
+                    recordReads.wake(topic.name());
+                });
     }
 
     public Router router() {
         return router;
+    }
+
+    public RecordReads recordReads() {
+        return recordReads;
     }
 
     public Maintenance maintenance() {

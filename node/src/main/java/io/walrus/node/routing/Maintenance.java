@@ -43,6 +43,7 @@ public final class Maintenance {
             AppendRouter appends,
             RequestHandlers handlers,
             LongPolls longPolls,
+            RecordReads recordReads,
             SharedCursors cursors,
             Groups groups) {}
 
@@ -102,6 +103,7 @@ public final class Maintenance {
                             requests.appends().flush();
                         });
         requests.handlers().retry();
+        requests.recordReads().wake(change);
     }
 
     /**

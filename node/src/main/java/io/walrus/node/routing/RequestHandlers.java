@@ -90,9 +90,6 @@ final class RequestHandlers {
         on(RecordCommand.Trim.class, RequestHandlers::refuse);
         on(RecordCommand.Partitions.class, RequestHandlers::refuse);
         on(RecordCommand.Commits.class, RequestHandlers::refuse);
-        on(RecordCommand.Get.class, RequestHandlers::refuse);
-        on(RecordCommand.Producers.class, RequestHandlers::refuse);
-        on(GroupCommand.TakeRecords.class, RequestHandlers::refuse);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =
@@ -102,6 +99,7 @@ final class RequestHandlers {
         on(Command.GetBatch.class, shared::getBatch);
         on(Command.GetCounted.class, shared::getCounted);
         on(Command.Peek.class, shared::peek);
+        on(RecordCommand.Get.class, shared::getRecords);
         on(Command.Skip.class, shared::skip);
         on(Command.Wait.class, (topic, wait, request) -> longPolls.add(topic, wait, request));
 
@@ -129,7 +127,12 @@ final class RequestHandlers {
                         (take, request, answer) ->
                                 run(request.atOnce(take, answer, clockNanos.getAsLong())),
                         clockNanos);
-        on(GroupCommand.Take.class, (topic, take, request) -> take(workers, topic, take, request));
+        on(
+                GroupCommand.Take.class,
+                (topic, it, request) -> workers.take(longTakes, topic, it, request));
+        on(
+                GroupCommand.TakeRecords.class,
+                (topic, it, request) -> workers.take(longTakes, topic, it, request));
         on(
                 GroupCommand.Acknowledge.class,
                 (topic, it, request) -> settle(workers, topic, it, request));
@@ -162,6 +165,9 @@ final class RequestHandlers {
         on(Command.Fence.class, (topic, it, request) -> replicas.fence(topic, it, plain(request)));
         on(Command.Copy.class, (topic, it, request) -> replicas.copy(topic, it, plain(request)));
         on(Command.Raw.class, (topic, it, request) -> replicas.raw(topic, it, plain(request)));
+        on(
+                RecordCommand.Producers.class,
+                (topic, it, request) -> replicas.producers(topic, it, plain(request)));
         requireAllHandled();
     }
 
@@ -178,18 +184,6 @@ final class RequestHandlers {
                 throw new IllegalStateException(
                         "expected a handler for " + verb + " in RequestHandlers, found none");
             }
-        }
-    }
-
-    private void take(
-            GroupHandlers workers,
-            TopicMetadata topic,
-            GroupCommand.Take take,
-            RoutedRequest request) {
-        if (take.waitMillis() > 0 && !request.isForwarded()) {
-            longTakes.add(take, request);
-        } else {
-            workers.ask(topic, take, request);
         }
     }
 
