@@ -37,6 +37,26 @@ public final class CommandParser {
         }
     }
 
+    /**
+     * Returns the same request for another topic or partition, with its prefix if it has one. The
+     * arguments are copied, so this is not meant for appends.
+     *
+     * @throws IllegalArgumentException if the request is not valid with that name
+     */
+    public static Command.OnTopic withTopic(Command.OnTopic command, String topic) {
+        if (command instanceof PinnedCommand pinned) {
+            return new PinnedCommand(
+                    pinned.topicId(), pinned.groupId(), withTopic(pinned.request(), topic));
+        }
+        Buffer body = Buffer.buffer(command.verb() + " " + TopicName.check(topic));
+        command.verb().write(command, body);
+        Request renamed = new CommandParser().parse(body, 0, body.length());
+        if (renamed instanceof CommandRefused refused) {
+            throw new IllegalArgumentException(refused.message());
+        }
+        return (Command.OnTopic) renamed;
+    }
+
     private Request pinned(Buffer bytes, Words words) {
         long topicId = words.next() ? words.number() : Words.NOT_A_NUMBER;
         long groupId = words.next() ? words.number() : Words.NOT_A_NUMBER;

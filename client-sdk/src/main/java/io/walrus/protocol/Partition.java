@@ -1,5 +1,9 @@
 package io.walrus.protocol;
 
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * One partition of a topic. Its {@linkplain #name() name} can be used in place of a topic's name in
  * any request about entries, places, cursors or groups.
@@ -13,6 +17,8 @@ public record Partition(String topic, int index) {
     public static final int COUNT_MAX = 10_000;
 
     private static final char SEPARATOR = '@';
+
+    private static final Pattern REFUSAL = Pattern.compile("PARTITIONED (\\d{1,5}):");
 
     public Partition {
         if (index < 0 || index >= COUNT_MAX) {
@@ -28,6 +34,33 @@ public record Partition(String topic, int index) {
                 ? new Partition(name, 0)
                 : new Partition(
                         name.substring(0, at), Integer.parseInt(name, at + 1, name.length(), 10));
+    }
+
+    /**
+     * Returns the error for a request that serves a single partition but names a topic with
+     * several. Its message starts with {@code PARTITIONED <count>:}, which clients match.
+     */
+    public static Reply.Err refusal(Verb verb, String topic, int count) {
+        return new Reply.Err(
+                ErrorCode.BAD_REQUEST,
+                "PARTITIONED %d: %s serves one partition, but topic %s has %d; name one of %s to %s, or use a client that supports partitions"
+                        .formatted(
+                                count,
+                                verb,
+                                topic,
+                                count,
+                                new Partition(topic, 0).name(),
+                                new Partition(topic, count - 1).name()));
+    }
+
+    /**
+     * Returns the number of partitions that a {@link #refusal} reports, or empty for other errors.
+     */
+    public static OptionalInt countInRefusal(ErrorCode code, String message) {
+        Matcher refusal = REFUSAL.matcher(message);
+        return code == ErrorCode.BAD_REQUEST && refusal.lookingAt()
+                ? OptionalInt.of(Integer.parseInt(refusal.group(1)))
+                : OptionalInt.empty();
     }
 
     /** Returns the name that addresses this partition alone, such as {@code orders@0}. */

@@ -356,9 +356,9 @@ public record TopicMetadata(
     }
 
     /**
-     * Returns the number of removed entries that a reader at the given position has missed. The
-     * result is a lower bound if the position is more than {@value #REMOVED_MAX} segments before
-     * the first retained one.
+     * Returns the number of removed or trimmed entries that a reader at the given position has
+     * missed. The result is a lower bound if the position is more than {@value #REMOVED_MAX}
+     * segments before the first retained one.
      */
     public long missedFrom(CursorPosition place) {
         int first = firstSegment().number() - removedCounts.size();
@@ -366,6 +366,16 @@ public record TopicMetadata(
         for (int at = Math.max(0, place.segment() - first); at < removedCounts.size(); at++) {
             long read = first + at == place.segment() ? place.offset() : 0;
             missed += Math.max(0, removedCounts.get(at) - read);
+        }
+        CursorPosition start = beginning();
+        for (int number = Math.max(place.segment(), firstSegment().number());
+                number <= start.segment();
+                number++) {
+            long end =
+                    number == start.segment()
+                            ? start.offset()
+                            : segment(number).orElseThrow().count().orElse(0);
+            missed += Math.max(0, end - (number == place.segment() ? place.offset() : 0));
         }
         return missed;
     }

@@ -19,7 +19,10 @@ record Grants(String name, Map<Right, List<String>> patterns) {
         patterns = Map.copyOf(patterns);
     }
 
-    boolean may(Right right, String topic) {
+    /** A right on a topic covers all its partitions. */
+    boolean may(Right right, String name) {
+        int at = name.indexOf('@');
+        String topic = at < 0 ? name : name.substring(0, at);
         return patterns.getOrDefault(right, List.of()).stream()
                 .anyMatch(pattern -> matches(pattern, topic));
     }

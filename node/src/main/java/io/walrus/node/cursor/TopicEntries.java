@@ -174,10 +174,11 @@ public final class TopicEntries implements SharedCursor.Source {
     }
 
     /**
-     * The end of a sealed segment is the start of the next one; what was removed is passed over.
+     * The end of a sealed segment is the start of the next one; removed and trimmed entries are
+     * skipped.
      */
     public static CursorPosition skipSealedEnds(TopicMetadata known, CursorPosition place) {
-        CursorPosition at = known.isRemoved(place.segment()) ? known.beginning() : place;
+        CursorPosition at = place.compareTo(known.beginning()) < 0 ? known.beginning() : place;
         while (isSealedEnd(known, at)) {
             at = new CursorPosition(at.segment() + 1, 0);
         }

@@ -97,8 +97,7 @@ public final class TopicOffsets {
     private static OptionalLong baseOfRemoved(TopicMetadata topic, int number) {
         return topic.removedCount(number).isEmpty()
                 ? OptionalLong.empty()
-                : OptionalLong.of(
-                        firstBase(topic) - topic.missedFrom(new CursorPosition(number, 0)));
+                : OptionalLong.of(startOf(topic) - topic.missedFrom(new CursorPosition(number, 0)));
     }
 
     private static long firstBase(TopicMetadata topic) {
