@@ -1,0 +1,293 @@
+package io.walrus.node.commit;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.append.AppendResult;
+import io.walrus.node.group.CheckedEntries;
+import io.walrus.node.group.GroupLog;
+import io.walrus.node.group.Groups;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.Payloads;
+import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.FailureLog;
+import io.walrus.protocol.Partition;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions of the offsets topic that this node coordinates: those whose open segment it
+ * leads. Any thread may call; nothing blocks.
+ */
+public final class CommittedOffsets {
+
+    /** Part of the stored format, because it determines where a group's state is. */
+    public static final int PARTITIONS = 3;
+
+    /** A segment stays open at least this long, so that a lasting failure creates few segments. */
+    private static final long TERM_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long DISK_FULL_TERM_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** This node's time as the coordinator of a partition, which lasts for one segment. */
+    private record Term(StoredSegment segment, long startNanos, CompletableFuture<OffsetsLog> log) {
+        Optional<OffsetsLog> loaded() {
+            return log.isDone() && !log.isCompletedExceptionally()
+                    ? Optional.of(log.join())
+                    : Optional.empty();
+        }
+    }
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final Groups.Node node;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final LongSupplier clockNanos;
+    private final Map<Integer, Term> terms = new ConcurrentHashMap<>();
+    private final Map<Integer, FailureLog> failedLoads = new ConcurrentHashMap<>();
+    private volatile Consumer<OffsetsLog> whenLoaded = log -> {};
+
+    public CommittedOffsets(
+            LeaseHolder self,
+            MetadataService metadata,
+            Groups.Node node,
+            Supplier<Set<Integer>> liveNodes,
+            LongSupplier clockNanos) {
+        this.self = self;
+        this.metadata = metadata;
+        this.node = node;
+        this.liveNodes = liveNodes;
+        this.clockNanos = clockNanos;
+    }
+
+    /** Returns the partition of the offsets topic that stores a group. */
+    public static int partitionOf(String group) {
+        return Math.floorMod(group.hashCode(), PARTITIONS);
+    }
+
+    /** Returns a partition of the offsets topic, if it exists. */
+    public static Optional<TopicMetadata> partition(ClusterMetadata view, int index) {
+        return view.topic(new Partition(OffsetsTopic.NAME, index).storedName());
+    }
+
+    /** Reports each partition that this node coordinates, now and later, at least once. */
+    public void whenLoaded(Consumer<OffsetsLog> listener) {
+        whenLoaded = listener;
+        terms.values().forEach(term -> term.loaded().ifPresent(listener));
+    }
+
+    /** Returns whether this node leads the open segment of a partition of the offsets topic. */
+    public boolean isLedHere(int index) {
+        return ledHere(metadata.view(), index).isPresent();
+    }
+
+    /** Returns whether this node leads a partition and holds its lease at this moment. */
+    public boolean hasLease(int index) {
+        return ledHere(metadata.view(), index)
+                .filter(own -> node.leads(StoredSegment.of(own, own.lastSegment().number())))
+                .isPresent();
+    }
+
+    /**
+     * Returns the log of a partition, after loading its state if necessary. Fails with {@code
+     * NO_LEADER} if another node coordinates it or it cannot be read yet.
+     */
+    public CompletionStage<OffsetsLog> log(int index) {
+        return term(index)
+                .map(Term::log)
+                .orElseGet(() -> CompletableFuture.failedFuture(OffsetsLog.moved()));
+    }
+
+    /**
+     * Returns the offsets in {@code partition} of the groups in one partition of the offsets topic.
+     * This works while the disk is full, because retention asks before it frees space.
+     */
+    public CompletionStage<List<CommittedOffset>> offsetsIn(int index, Partition partition) {
+        return log(index)
+                .thenApply(
+                        log -> {
+                            List<CommittedOffset> offsets = log.state().offsetsIn(partition);
+                            if (!log.isCoordinator()) {
+                                throw OffsetsLog.moved();
+                            }
+                            return withoutDeleted(offsets);
+                        });
+    }
+
+    /**
+     * Returns the offsets of all groups that this node coordinates, for the console and metrics.
+     */
+    public List<CommittedOffset> coordinatedHere() {
+        return terms.values().stream()
+                .flatMap(term -> term.loaded().stream())
+                .flatMap(log -> withoutDeleted(log.state().offsets()).stream())
+                .toList();
+    }
+
+    private List<CommittedOffset> withoutDeleted(List<CommittedOffset> offsets) {
+        ClusterMetadata view = metadata.view();
+        return offsets.stream().filter(offset -> !offset.isDeletedIn(view)).toList();
+    }
+
+    /** Takes over new segments, ends the terms of closed ones, and starts rollovers. */
+    public void tick() {
+        if (terms.isEmpty() && metadata.view().topic(OffsetsTopic.NAME).isEmpty()) {
+            return;
+        }
+        for (int index = 0; index < PARTITIONS; index++) {
+            term(index)
+                    .filter(this::needsRollover)
+                    .ifPresent(term -> node.rollOver(term.segment().id()));
+        }
+    }
+
+    private boolean needsRollover(Term term) {
+        long ageNanos = clockNanos.getAsLong() - term.startNanos();
+        return term.loaded()
+                .filter(
+                        log ->
+                                ageNanos
+                                        >= (log.isDiskFull()
+                                                ? DISK_FULL_TERM_NANOS
+                                                : TERM_NANOS_MIN))
+                .filter(log -> log.isBroken() || log.isLong() || isBetterElsewhere())
+                .isPresent();
+    }
+
+    /** Rollovers rotate through the live nodes, so they reach one that has a Kafka port. */
+    private boolean isBetterElsewhere() {
+        ClusterMetadata view = metadata.view();
+        return view.kafkaAddress(self.nodeId()).isEmpty()
+                && liveNodes.get().stream().anyMatch(id -> view.kafkaAddress(id).isPresent());
+    }
+
+    /** Returns the current term, and starts or ends one if the metadata requires it. */
+    private Optional<Term> term(int index) {
+        ClusterMetadata view;
+        Optional<TopicMetadata> own;
+        Term before;
+        Term now;
+        // The view is read under the lock. With an older view, a thread could start a second term
+        // in a segment, whose snapshot would overwrite newer offsets.
+        synchronized (terms) {
+            view = metadata.view();
+            own = ledHere(view, index);
+            Optional<StoredSegment> open =
+                    own.map(topic -> StoredSegment.of(topic, topic.lastSegment().number()));
+            before = terms.get(index);
+            if (before != null
+                    && open.equals(Optional.of(before.segment()))
+                    && !isDueForRetry(before)) {
+                return Optional.of(before);
+            }
+            now =
+                    open.map(
+                                    segment ->
+                                            new Term(
+                                                    segment,
+                                                    clockNanos.getAsLong(),
+                                                    new CompletableFuture<>()))
+                            .orElse(null);
+            terms.compute(index, (key, old) -> now);
+        }
+        if (before != null) {
+            before.log().thenAccept(OffsetsLog::end);
+        }
+        if (now != null) {
+            load(index, view, own.orElseThrow(), now);
+        }
+        return Optional.ofNullable(now);
+    }
+
+    /** Attempts are spaced out, because each may read a whole segment. */
+    private boolean isDueForRetry(Term term) {
+        return term.log().isCompletedExceptionally()
+                && clockNanos.getAsLong() - term.startNanos() >= TERM_NANOS_MIN / 5;
+    }
+
+    private Optional<TopicMetadata> ledHere(ClusterMetadata view, int index) {
+        return partition(view, index)
+                .filter(own -> own.openSegment().filter(self::opened).isPresent());
+    }
+
+    private void load(int index, ClusterMetadata view, TopicMetadata own, Term term) {
+        var loader =
+                new OffsetsLoader(
+                        view, own, new CheckedEntries(node, metadata, StoredTopic.of(own)));
+        CompletableFuture.completedStage(loader)
+                .thenCompose(OffsetsLoader::load)
+                .thenApply(loaded -> start(index, own, term.segment(), loaded))
+                .whenComplete(
+                        (log, failure) -> {
+                            logLoad(index, own, failure);
+                            if (failure == null) {
+                                term.log().complete(log);
+                                whenLoaded.accept(log);
+                            } else {
+                                term.log().completeExceptionally(failure);
+                            }
+                        });
+    }
+
+    private OffsetsLog start(
+            int index, TopicMetadata own, StoredSegment segment, OffsetsLoader.Loaded loaded) {
+        // The source stays: the snapshot in the open segment is not safe until that is sealed.
+        if (own.firstSegment().number() < loaded.source()) {
+            metadata.propose(
+                    new MetadataCommand.RemoveSegments(
+                            own.name(),
+                            own.id(),
+                            loaded.source(),
+                            metadata.view().retentionOf(own)));
+        }
+        return new OffsetsLog(
+                index,
+                loaded.state(),
+                new GroupLog(entries -> append(segment, entries)),
+                () -> node.leads(segment));
+    }
+
+    private CompletionStage<AppendResult> append(StoredSegment segment, List<Buffer> entries) {
+        var request =
+                new AppendRequest(
+                        entries.stream().map(Payloads::copyOf).toList(),
+                        true,
+                        true,
+                        segment.number(),
+                        ProducerSequence.NONE,
+                        segment.topic().id());
+        return Groups.append(node, segment.topic().name(), request);
+    }
+
+    /** Waiting for the replicas to seal a segment is part of every failover, and is not logged. */
+    private void logLoad(int index, TopicMetadata own, @Nullable Throwable failure) {
+        FailureLog log =
+                failedLoads.computeIfAbsent(
+                        index,
+                        key -> new FailureLog(() -> "loading the Kafka groups in " + own.name()));
+        if (failure == null) {
+            log.succeeded();
+        } else if (!Refusals.of(failure).code().mayRetry()
+                || own.segments().stream().noneMatch(one -> one.state() == SegmentState.SEALING)) {
+            log.failed(Refusals.of(failure).message());
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.walrus.node.commit;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored state of the groups in one partition of the offsets topic: the latest record for each
+ * item. Any thread may call; the lock guards all fields.
+ */
+public final class OffsetsState {
+
+    /** The heap that an item needs besides its content, here and in Kafka's coordinator. */
+    private static final int ITEM_BYTES = 500;
+
+    private static final class Group {
+        /** In the order of their last change, as in a log that Kafka has compacted. */
+        final Map<Buffer, StateRecord.Membership> membership = new LinkedHashMap<>();
+
+        final Map<String, Map<Integer, CommittedOffset>> offsetsByTopic = new LinkedHashMap<>();
+    }
+
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+    private long bytes;
+
+    OffsetsState() {}
+
+    synchronized void apply(List<StateRecord> change) {
+        for (StateRecord record : change) {
+            Group group = groups.computeIfAbsent(record.group(), name -> new Group());
+            StateRecord replaced = apply(group, record);
+            bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
+            if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
+                groups.remove(record.group());
+            }
+        }
+    }
+
+    /** Returns the record that this one replaces. */
+    private static @Nullable StateRecord apply(Group group, StateRecord record) {
+        if (record instanceof CommittedOffset commit) {
+            return group.offsetsByTopic
+                    .computeIfAbsent(commit.partition().topic(), topic -> new HashMap<>())
+                    .put(commit.partition().index(), commit);
+        }
+        if (record instanceof StateRecord.Membership membership) {
+            StateRecord replaced = group.membership.remove(membership.key());
+            if (membership.value() != null) {
+                group.membership.put(membership.key(), membership);
+            }
+            return replaced;
+        }
+        Partition partition = ((StateRecord.OffsetRemoved) record).partition();
+        Map<Integer, CommittedOffset> offsets = group.offsetsByTopic.get(partition.topic());
+        if (offsets == null) {
+            return null;
+        }
+        StateRecord replaced = offsets.remove(partition.index());
+        if (offsets.isEmpty()) {
+            group.offsetsByTopic.remove(partition.topic());
+        }
+        return replaced;
+    }
+
+    private static long bytesOf(StateRecord record) {
+        if (record instanceof CommittedOffset commit) {
+            return bytesOfOffset(commit.group(), commit.partition().topic(), commit.metadata());
+        }
+        return record instanceof StateRecord.Membership membership && membership.value() != null
+                ? ITEM_BYTES + 4L * (membership.key().length() + membership.value().length())
+                : 0;
+    }
+
+    /** Estimates the heap that one committed offset needs. */
+    public static long bytesOfOffset(String group, String topic, String metadata) {
+        return ITEM_BYTES + 2L * (group.length() + topic.length() + metadata.length());
+    }
+
+    /** Returns the estimated size of this state on the heap. */
+    public synchronized long bytes() {
+        return bytes;
+    }
+
+    public synchronized boolean isEmpty() {
+        return groups.isEmpty();
+    }
+
+    /** Returns the records that rebuild this state, with each group's membership first. */
+    public synchronized List<StateRecord> records() {
+        var records = new ArrayList<StateRecord>();
+        for (Group group : groups.values()) {
+            records.addAll(group.membership.values());
+            group.offsetsByTopic.values().forEach(offsets -> records.addAll(offsets.values()));
+        }
+        return records;
+    }
+
+    /** Returns the topics in which a group has committed offsets. */
+    public synchronized List<String> topicsOf(String group) {
+        Group found = groups.get(group);
+        return found == null ? List.of() : List.copyOf(found.offsetsByTopic.keySet());
+    }
+
+    public synchronized Optional<CommittedOffset> offset(String group, Partition partition) {
+        return Optional.ofNullable(groups.get(group))
+                .map(found -> found.offsetsByTopic.get(partition.topic()))
+                .map(offsets -> offsets.get(partition.index()));
+    }
+
+    synchronized List<CommittedOffset> offsetsIn(Partition partition) {
+        return groups.keySet().stream()
+                .flatMap(group -> offset(group, partition).stream())
+                .toList();
+    }
+
+    synchronized List<CommittedOffset> offsets() {
+        return groups.values().stream()
+                .flatMap(group -> group.offsetsByTopic.values().stream())
+                .flatMap(offsets -> offsets.values().stream())
+                .toList();
+    }
+}

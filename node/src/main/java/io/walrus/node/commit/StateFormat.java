@@ -1,0 +1,184 @@
+package io.walrus.node.commit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partition;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of the offsets topic. A change is a list of records that takes effect as a whole. It
+ * spans one or more entries, and the first change of each segment is a snapshot of the whole state.
+ *
+ * <pre>
+ * entry       u8 version (1), u8 1 in the last entry of a change and 0 in the others, records
+ * record      u8 kind, bytes group, then by kind:
+ *   1 offset      bytes topic, i32 partition, i64 topic id, i64 offset, i32 leader epoch,
+ *                 bytes metadata, i64 commit time, i64 expiry time
+ *   2 removed     bytes topic, i32 partition
+ *   3 membership  bytes key, bytes value
+ * bytes       i32 length (-1 for null), then the content; text is UTF-8
+ * </pre>
+ *
+ * <p>Numbers are big-endian. A record may continue in the next entry of its change.
+ */
+final class StateFormat {
+
+    static final int CHUNK_BYTES = 256 << 10;
+
+    private static final byte VERSION = 1;
+    private static final int HEADER_BYTES = 2;
+
+    private static final byte OFFSET = 1;
+    private static final byte REMOVED = 2;
+    private static final byte MEMBERSHIP = 3;
+
+    private StateFormat() {}
+
+    /** Returns the entries of one change. An empty change has one entry. */
+    static List<Buffer> encode(List<StateRecord> change) {
+        Buffer all = Buffer.buffer();
+        change.forEach(record -> write(all, record));
+        var entries = new ArrayList<Buffer>();
+        int start = 0;
+        do {
+            int length = Math.min(CHUNK_BYTES, all.length() - start);
+            entries.add(
+                    Buffer.buffer(HEADER_BYTES + length)
+                            .appendByte(VERSION)
+                            .appendByte((byte) (start + length == all.length() ? 1 : 0))
+                            .appendBuffer(all, start, length));
+            start += length;
+        } while (start < all.length());
+        return entries;
+    }
+
+    private static void write(Buffer out, StateRecord record) {
+        if (record instanceof CommittedOffset commit) {
+            writeKey(out, OFFSET, commit.group(), commit.partition());
+            out.appendLong(commit.topicId())
+                    .appendLong(commit.offset())
+                    .appendInt(commit.leaderEpoch());
+            writeText(out, commit.metadata());
+            out.appendLong(commit.commitMillis()).appendLong(commit.expireMillis());
+        } else if (record instanceof StateRecord.OffsetRemoved removed) {
+            writeKey(out, REMOVED, removed.group(), removed.partition());
+        } else if (record instanceof StateRecord.Membership membership) {
+            writeText(out.appendByte(MEMBERSHIP), membership.group());
+            writeBytes(out, membership.key());
+            writeBytes(out, membership.value());
+        }
+    }
+
+    private static void writeKey(Buffer out, byte kind, String group, Partition partition) {
+        writeText(out.appendByte(kind), group);
+        writeText(out, partition.topic());
+        out.appendInt(partition.index());
+    }
+
+    private static void writeText(Buffer out, String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        out.appendInt(bytes.length).appendBytes(bytes);
+    }
+
+    private static void writeBytes(Buffer out, @Nullable Buffer bytes) {
+        if (bytes == null) {
+            out.appendInt(-1);
+        } else {
+            out.appendInt(bytes.length()).appendBuffer(bytes);
+        }
+    }
+
+    /** Rebuilds the state from the entries of one segment, ignoring an unfinished last change. */
+    static final class Replay {
+
+        private Buffer unfinished = Buffer.buffer();
+        private @Nullable OffsetsState state;
+
+        /**
+         * @throws IllegalArgumentException if the entry is not in this format
+         */
+        void add(Buffer entry) {
+            if (entry.length() < HEADER_BYTES || entry.getByte(0) != VERSION) {
+                throw new IllegalArgumentException(
+                        "expected an entry of format version %d, got %s"
+                                .formatted(
+                                        VERSION,
+                                        entry.length() < HEADER_BYTES
+                                                ? entry.length() + " bytes"
+                                                : "version " + entry.getUnsignedByte(0)));
+            }
+            unfinished.appendBuffer(entry, HEADER_BYTES, entry.length() - HEADER_BYTES);
+            if (entry.getByte(1) != 0) {
+                if (state == null) {
+                    state = new OffsetsState();
+                }
+                state.apply(decode(ByteBuffer.wrap(unfinished.getBytes())));
+                unfinished = Buffer.buffer();
+            }
+        }
+
+        /** Returns null if the segment's snapshot is incomplete. */
+        @Nullable OffsetsState state() {
+            return state;
+        }
+    }
+
+    private static List<StateRecord> decode(ByteBuffer in) {
+        var change = new ArrayList<StateRecord>();
+        try {
+            while (in.hasRemaining()) {
+                change.add(read(in));
+            }
+        } catch (BufferUnderflowException truncated) {
+            throw new IllegalArgumentException(
+                    "a change ends in the middle of a record", truncated);
+        }
+        return change;
+    }
+
+    private static StateRecord read(ByteBuffer in) {
+        byte kind = in.get();
+        String group = readText(in);
+        return switch (kind) {
+            case OFFSET ->
+                    new CommittedOffset(
+                            group,
+                            new Partition(readText(in), in.getInt()),
+                            in.getLong(),
+                            in.getLong(),
+                            in.getInt(),
+                            readText(in),
+                            in.getLong(),
+                            in.getLong());
+            case REMOVED ->
+                    new StateRecord.OffsetRemoved(group, new Partition(readText(in), in.getInt()));
+            case MEMBERSHIP -> {
+                Buffer key = Buffer.buffer(readBytes(in, in.getInt()));
+                int length = in.getInt();
+                yield new StateRecord.Membership(
+                        group, key, length == -1 ? null : Buffer.buffer(readBytes(in, length)));
+            }
+            default ->
+                    throw new IllegalArgumentException(
+                            "expected a record of kind 1 to 3, got " + kind);
+        };
+    }
+
+    private static String readText(ByteBuffer in) {
+        return new String(readBytes(in, in.getInt()), UTF_8);
+    }
+
+    private static byte[] readBytes(ByteBuffer in, int length) {
+        if (length < 0 || length > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        var bytes = new byte[length];
+        in.get(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,23 @@
+package io.walrus.node.commit;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partition;
+import org.jspecify.annotations.Nullable;
+
+/** Sets or removes one item of a Kafka group's state. The latest record for an item wins. */
+public sealed interface StateRecord
+        permits CommittedOffset, StateRecord.OffsetRemoved, StateRecord.Membership {
+
+    String group();
+
+    /** Removes a committed offset. */
+    record OffsetRemoved(String group, Partition partition) implements StateRecord {}
+
+    /**
+     * A record of Kafka's group coordinator about members or assignments, in Kafka's own versioned
+     * encoding.
+     *
+     * @param value null to remove the key
+     */
+    record Membership(String group, Buffer key, @Nullable Buffer value) implements StateRecord {}
+}

@@ -1,0 +1,139 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.commit.CommittedOffset;
+import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.segment.Refusals;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Answers COMMITS by asking the coordinator of each partition of the offsets topic. Such a request
+ * has the number of that partition plus one as the group id of its {@link PinnedCommand}.
+ */
+final class CommitHandlers {
+
+    private final RequestForwarder forwarder;
+    private final MetadataService metadata;
+    private final CommittedOffsets offsets;
+    private final Consumer<RoutedRequest> handlers;
+
+    /**
+     * @param handlers runs a request, and retries it while it has no leader
+     */
+    CommitHandlers(
+            RequestForwarder forwarder,
+            MetadataService metadata,
+            CommittedOffsets offsets,
+            Consumer<RoutedRequest> handlers) {
+        this.forwarder = forwarder;
+        this.metadata = metadata;
+        this.offsets = offsets;
+        this.handlers = handlers;
+    }
+
+    void commits(TopicMetadata topic, RecordCommand.Commits commits, RoutedRequest request) {
+        long part = request.pin().groupId();
+        if (part > CommittedOffsets.PARTITIONS) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.BAD_REQUEST,
+                                    "expected a group id of at most %d with COMMITS, got %d; use 0"
+                                            .formatted(CommittedOffsets.PARTITIONS, part)));
+        } else if (part > 0) {
+            askCoordinator((int) part - 1, Partition.of(topic.name()), request);
+        } else if (hasOffsetsTopic()) {
+            askAll(topic, commits, request);
+        } else {
+            // Another node may just have created the topic and acknowledged a commit.
+            metadata.catchUp()
+                    .thenAccept(
+                            isUpToDate -> {
+                                if (hasOffsetsTopic()) {
+                                    askAll(topic, commits, request);
+                                } else {
+                                    forwarder.answer(
+                                            request,
+                                            isUpToDate
+                                                    ? new Reply.Json("{}")
+                                                    : Refusals.unreachable());
+                                }
+                            });
+        }
+    }
+
+    private boolean hasOffsetsTopic() {
+        return metadata.view().topic(OffsetsTopic.NAME).isPresent();
+    }
+
+    private void askAll(TopicMetadata topic, RecordCommand.Commits commits, RoutedRequest request) {
+        var replies = new ArrayList<CompletableFuture<Reply>>();
+        for (int part = 1; part <= CommittedOffsets.PARTITIONS; part++) {
+            var reply = new CompletableFuture<Reply>();
+            replies.add(reply);
+            handlers.accept(
+                    new RoutedRequest(
+                            new PinnedCommand(topic.id(), part, commits),
+                            false,
+                            request.deadlineNanos(),
+                            request.isConnected(),
+                            reply::complete));
+        }
+        CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+                .thenApply(all -> merge(replies.stream().map(CompletableFuture::join).toList()))
+                .exceptionally(Refusals::of)
+                .thenAccept(request.answer());
+    }
+
+    /** Returns the first error if there is one, since retention relies on a complete answer. */
+    private static Reply merge(List<Reply> replies) {
+        var byGroup = new TreeMap<String, Object>();
+        for (Reply reply : replies) {
+            if (!(reply instanceof Reply.Json json)) {
+                return reply;
+            }
+            byGroup.putAll(new JsonObject(json.text()).getMap());
+        }
+        return new Reply.Json(new JsonObject(byGroup).encode());
+    }
+
+    private void askCoordinator(int index, Partition partition, RoutedRequest request) {
+        Optional<TopicMetadata> own = CommittedOffsets.partition(metadata.view(), index);
+        if (own.isEmpty()) {
+            forwarder.answer(
+                    request,
+                    new Reply.Err(
+                            ErrorCode.NO_LEADER,
+                            "this node does not know %s yet; try again"
+                                    .formatted(OffsetsTopic.NAME)));
+            return;
+        }
+        forwarder.toLeader(
+                request,
+                own.get(),
+                () ->
+                        forwarder.answer(
+                                request,
+                                offsets.offsetsIn(index, partition),
+                                CommitHandlers::toReply));
+    }
+
+    private static Reply toReply(List<CommittedOffset> offsets) {
+        var byGroup = new JsonObject();
+        offsets.forEach(offset -> byGroup.put(offset.group(), offset.offset()));
+        return new Reply.Json(byGroup.encode());
+    }
+}
