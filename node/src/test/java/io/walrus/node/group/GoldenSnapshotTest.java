@@ -8,11 +8,12 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.group.GroupChange.Kind;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Pins the snapshot that lists dead letters. The golden file has one record per line, in hex. */
+/** Pins the records of a group's state. A golden file has one record per line, in hex. */
 final class GoldenSnapshotTest {
 
     private static final long DEAD = PackedPlace.of(1, 0);
@@ -28,13 +29,14 @@ final class GoldenSnapshotTest {
 
         assertThat(GroupRecords.snapshot(state))
                 .map(record -> HexFormat.of().formatHex(record.getBytes()))
-                .isEqualTo(golden());
+                .isEqualTo(golden("dead-letters-1.hex"));
     }
 
     @Test
     void goldenFileDistinguishesDeadLettersFromLateAcknowledgements() throws IOException {
         var replay = new GroupReplay();
-        golden().forEach(line -> replay.add(Buffer.buffer(HexFormat.of().parseHex(line))));
+        golden("dead-letters-1.hex")
+                .forEach(line -> replay.add(Buffer.buffer(HexFormat.of().parseHex(line))));
 
         GroupState state = replay.state().orElseThrow();
         assertThat(state.mayBeDead(DEAD)).isTrue();
@@ -56,9 +58,41 @@ final class GoldenSnapshotTest {
                         "010001648080808010000000000002", "0303ac0200", "0307808080801000");
     }
 
-    private static List<String> golden() throws IOException {
-        try (InputStream file =
-                GoldenSnapshotTest.class.getResourceAsStream("dead-letters-1.hex")) {
+    @Test
+    void delaysAreWrittenAsInTheGoldenFile() throws IOException {
+        var records =
+                new ArrayList<>(
+                        GroupRecords.snapshot(
+                                new GroupState(new GroupSettings(1, "dead"), DEAD, true)));
+        records.add(
+                GroupRecords.of(
+                        new GroupChange(
+                                Kind.TAKE,
+                                100,
+                                new long[] {DEAD, DEAD + 1, DEAD + 2},
+                                new int[] {7, 7, 8},
+                                new long[] {5_000, 0, 0})));
+
+        assertThat(records)
+                .map(record -> HexFormat.of().formatHex(record.getBytes()))
+                .isEqualTo(golden("delays-1.hex"));
+    }
+
+    @Test
+    void goldenDelaysDistinguishDelayedBlockedAndDeliveredEntries() throws IOException {
+        var replay = new GroupReplay();
+        golden("delays-1.hex")
+                .forEach(line -> replay.add(Buffer.buffer(HexFormat.of().parseHex(line))));
+        GroupState state = replay.state().orElseThrow();
+
+        assertThat(state.pending().dueMillis(DEAD)).isEqualTo(5_000);
+        assertThat(state.pending().deliveries(DEAD)).isZero();
+        assertThat(state.pending().dueMillis(DEAD + 1)).isEqualTo(PendingEntries.BLOCKED);
+        assertThat(state.isHeld(DEAD + 2, 1)).isTrue();
+    }
+
+    private static List<String> golden(String name) throws IOException {
+        try (InputStream file = GoldenSnapshotTest.class.getResourceAsStream(name)) {
             return new String(requireNonNull(file).readAllBytes(), UTF_8).lines().toList();
         }
     }

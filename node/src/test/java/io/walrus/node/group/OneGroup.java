@@ -39,6 +39,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -73,6 +74,9 @@ final class OneGroup implements Groups.Node {
 
     /** The time that {@link #timeOf} reports for every entry. */
     long appendedMillis;
+
+    /** The offset of the entry that {@link #timeOf} was last asked about. */
+    long timedOffset = -1;
 
     /** The payload bytes that reads have returned, and the number of those reads. */
     long bytesRead;
@@ -156,6 +160,11 @@ final class OneGroup implements Groups.Node {
         }
     }
 
+    void put(int count, TopicRecord record) {
+        segment(topic("t"), topic("t").lastSegment().number())
+                .addAll(Collections.nCopies(count, payloadOf(record)));
+    }
+
     private Buffer payloadOf(TopicRecord record) {
         Buffer payload = record.payload().copy();
         records.put(payload, record);
@@ -221,6 +230,20 @@ final class OneGroup implements Groups.Node {
         return reply instanceof Reply.Empty
                 ? List.of()
                 : ((Reply.Entries) reply).entries().stream().map(Receipt::of).toList();
+    }
+
+    /** Sends TAKER, and returns each record with its receipt. */
+    Map<Receipt, StoredRecord> takeRecords(int count) {
+        var taken = new LinkedHashMap<Receipt, StoredRecord>();
+        if (ask(new GroupCommand.TakeRecords(takeCommand(count))) instanceof Reply.Entries reply) {
+            reply.entries()
+                    .forEach(
+                            entry ->
+                                    taken.put(
+                                            Receipt.of(entry),
+                                            StoredRecord.decode(Receipt.payloadOf(entry))));
+        }
+        return taken;
     }
 
     Reply acknowledge(List<Receipt> receipts) {
@@ -358,6 +381,7 @@ final class OneGroup implements Groups.Node {
 
     @Override
     public CompletionStage<Long> timeOf(SegmentId segment, long offset) {
+        timedOffset = offset;
         return CompletableFuture.completedStage(appendedMillis);
     }
 }
