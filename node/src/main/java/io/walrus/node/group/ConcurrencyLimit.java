@@ -12,18 +12,18 @@ import java.util.function.Supplier;
  * Runs a limited number of asynchronous jobs at a time, in the order of their arrival. Callers
  * limit the queue by waiting for their job before they submit another. Any thread.
  */
-final class ConcurrencyLimit {
+public final class ConcurrencyLimit {
 
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicInteger free;
     private final SerialTask starting = new SerialTask(this::startWaiting);
 
-    ConcurrencyLimit(int jobsMax) {
+    public ConcurrencyLimit(int jobsMax) {
         this.free = new AtomicInteger(jobsMax);
     }
 
     /** Completes as the job does. The job counts until its direct dependents have run. */
-    <T> CompletionStage<T> run(Supplier<CompletionStage<T>> job) {
+    public <T> CompletionStage<T> run(Supplier<CompletionStage<T>> job) {
         var turn = new CompletableFuture<Void>();
         var result = new CompletableFuture<T>();
         var unused =

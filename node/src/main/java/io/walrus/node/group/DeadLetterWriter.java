@@ -1,12 +1,12 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.DeadLetter;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -165,8 +165,8 @@ final class DeadLetterWriter {
         return store.with(state -> state.settings().deadLetters());
     }
 
-    private List<Buffer> lettersOf(GroupState state, Found found, Map<Long, Exhausted> batch) {
-        var written = new ArrayList<Buffer>();
+    private List<TopicRecord> lettersOf(GroupState state, Found found, Map<Long, Exhausted> batch) {
+        var written = new ArrayList<TopicRecord>();
         for (PlacedEntry entry : found.entries()) {
             Exhausted exhausted = batch.get(entry.place());
             if (exhausted.isClaimedIn(state)) {
@@ -176,7 +176,7 @@ final class DeadLetterWriter {
         return written;
     }
 
-    private Buffer letter(GroupState state, PlacedEntry entry, String reason) {
+    private TopicRecord letter(GroupState state, PlacedEntry entry, String reason) {
         String otherwise =
                 state.pending().isHeld(entry.place())
                         ? "its worker's time was up"
@@ -191,7 +191,7 @@ final class DeadLetterWriter {
                         state.pending().deliveries(entry.place()),
                         reason.isEmpty() ? otherwise : reason,
                         entry.payload())
-                .write();
+                .write(entry.record());
     }
 
     /** False if the entry was gone when its letter was written. */

@@ -1,7 +1,7 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -10,10 +10,11 @@ import java.util.concurrent.CompletionStage;
 interface DeadLetters {
 
     /** Appends to a topic, which is created if it does not exist; completes when all are stored. */
-    CompletionStage<Void> append(String topic, List<Buffer> letters);
+    CompletionStage<Void> append(String topic, List<TopicRecord> letters);
 
     /** The topic that has this name now. */
     Optional<StoredTopic> find(String topic);
 
+    /** Reads stored records. */
     EntrySource of(StoredTopic topic);
 }

@@ -7,6 +7,7 @@ import java.util.OptionalLong;
 /**
  * How a group stands.
  *
+ * @param topic the name of the topic, or of the partition if the topic has several
  * @param waiting entries that no worker has: new ones, and those that were given back
  * @param blocked of these, known ones that come after others of their key
  * @param delayed of the waiting entries, known ones whose not-before time is in the future

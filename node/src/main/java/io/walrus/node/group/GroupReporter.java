@@ -7,6 +7,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,12 +42,14 @@ final class GroupReporter {
         CursorPosition next = PackedPlace.position(coordinator.store().with(GroupState::next));
         CursorPosition first = PackedPlace.position(counts.first());
         long missed = coordinator.store().with(state -> missed(state, topic));
-        return entriesFrom(topic, next)
+        return entriesFrom(topic, TopicEntries.skipSealedEnds(topic, next))
                 .thenCombine(
                         age(topic, PackedPlace.position(counts.firstUndelayed())),
                         (fresh, age) ->
                                 new GroupReport(
-                                        topic.name(),
+                                        topic.partitions() > 1
+                                                ? Partition.of(topic.name()).name()
+                                                : topic.name(),
                                         group.name(),
                                         fresh + counts.returned(),
                                         coordinator

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
@@ -21,6 +22,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
@@ -49,6 +51,9 @@ public final class Groups {
 
         void register(String topic, Consumer<Reply> answer);
 
+        /** Sends a request to whichever node can answer it. The stage never fails. */
+        CompletionStage<Reply> ask(Command.OnTopic request);
+
         CompletionStage<Void> rollOver(SegmentId segment);
 
         /** Whether this node holds the lease of an open segment at this moment. */
@@ -74,6 +79,9 @@ public final class Groups {
 
     /** More would make a page that nobody can read. */
     private static final int REPORTS_MAX = 1_000;
+
+    /** Limits the inherited states that one round of the monitor creates for each group. */
+    private static final int INHERITED_MAX = 16;
 
     /** The coordinator while that segment is open. */
     private record Term(int segment, CompletableFuture<GroupCoordinator> coordinator) {
@@ -344,7 +352,20 @@ public final class Groups {
             metadata.propose(new MetadataCommand.DeleteTopic(own.name(), own.id()));
         } else {
             coordinator(own, StoredTopic.of(topic));
+            createInherited(topic, GroupTopic.of(own.name()).orElseThrow().group());
         }
+    }
+
+    /** Creates a group's state in added partitions, so that it is reported before workers ask. */
+    private void createInherited(TopicMetadata topic, String group) {
+        ClusterMetadata view = metadata.view();
+        view.partitionsOf(topic.name()).stream()
+                .filter(partition -> InheritedGroups.includes(view, partition, group))
+                .filter(
+                        partition ->
+                                view.topic(new GroupTopic(partition.id(), group).name()).isEmpty())
+                .limit(INHERITED_MAX)
+                .forEach(partition -> node.ask(new GroupCommand.State(partition.name(), group)));
     }
 
     /** Answers a request about a group whose own topic has its open segment here. */
@@ -356,9 +377,40 @@ public final class Groups {
         return coordinator(own, StoredTopic.of(topic))
                 .thenCompose(
                         group ->
-                                CompletableFuture.completedFuture(command)
-                                        .thenCompose(asked -> answer(group, asked, isConnected))
+                                inherit(group, topic)
+                                        .thenCompose(ready -> answer(group, command, isConnected))
                                         .exceptionallyCompose(failure -> refuse(group, failure)));
+    }
+
+    /** Gives an inherited group that has no state yet the settings that it has in partition 0. */
+    private CompletionStage<Void> inherit(GroupCoordinator group, TopicMetadata partition) {
+        String name = group.group().name();
+        if (group.store().isCreated()
+                || !InheritedGroups.includes(metadata.view(), partition, name)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return node.ask(new GroupCommand.State(partition.topicName(), name))
+                .thenCompose(reply -> inherit(group, reply));
+    }
+
+    private static CompletionStage<Void> inherit(GroupCoordinator group, Reply first) {
+        if (first instanceof Reply.Json json) {
+            var state = new JsonObject(json.text());
+            return group.store()
+                    .inherit(
+                            new GroupSettings(
+                                    state.getInteger("max_deliveries"),
+                                    state.getString("dead_letter_topic")),
+                            state.getBoolean("by_key"));
+        }
+        var err = (Reply.Err) first;
+        return err.code() == ErrorCode.NO_GROUP
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedStage(
+                        new RefusedException(
+                                ErrorCode.NO_LEADER,
+                                "%s could not get its settings from partition 0 (%s); try again"
+                                        .formatted(group.group(), err.message())));
     }
 
     private CompletionStage<Reply> answer(

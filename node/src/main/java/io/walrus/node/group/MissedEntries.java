@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Moves a group past entries that no node has any more, because retention removed their segment or
- * it was lost, and counts them as missed.
+ * Moves a group past entries that no node has any more, because retention removed their segment,
+ * the topic was trimmed or the segment was lost, and counts them as missed.
  *
  * <p>A worker that holds such an entry can still finish it, and later entries of its key must wait
  * for that. So a held entry is skipped only when its hold ends. A redriven entry stays as long as
@@ -28,8 +28,8 @@ final class MissedEntries {
     private final Supplier<ClusterMetadata> view;
     private final LongSupplier clockMillis;
 
-    /** The topic's first segment at the last complete scan. */
-    private int scannedBefore = 1;
+    /** The packed place of the topic's first entry at the last complete scan. */
+    private long scannedBefore = PackedPlace.of(1, 0);
 
     /** The lost segment that was last scanned for, or 0. */
     private int scannedLost;
@@ -53,17 +53,16 @@ final class MissedEntries {
 
     private void skipPending(GroupState state, TopicMetadata known, ClusterMetadata cluster) {
         long now = clockMillis.getAsLong();
-        int first = known.firstSegment().number();
+        long first = PackedPlace.of(known.beginning());
         int lost = scannedLost;
         var expired = new ArrayList<Long>();
         while (expired.size() < SKIPPED_MAX && state.pending().firstDueMillis() <= now) {
             long place = state.pending().first();
             int segment = PackedPlace.segment(place);
-            if ((segment >= first && !isLost(known, segment, cluster))
-                    || isRedriven(state, place)) {
+            if ((place >= first && !isLost(known, segment, cluster)) || isRedriven(state, place)) {
                 break;
             }
-            lost = segment >= first ? segment : lost;
+            lost = place >= first ? segment : lost;
             state.claim(place, state.newClaim());
             expired.add(place);
         }
@@ -74,13 +73,13 @@ final class MissedEntries {
     }
 
     /** Also finds the entries that are not due: delayed ones, and those blocked behind a key. */
-    private void scan(GroupState state, int first, int lost, long nowMillis) {
+    private void scan(GroupState state, long first, int lost, long nowMillis) {
         var gone = new ArrayList<Long>();
         state.pending()
                 .forEach(
                         (place, due, deliveries, isHeld) -> {
                             int segment = PackedPlace.segment(place);
-                            if ((segment < first || segment == lost)
+                            if ((place < first || segment == lost)
                                     && gone.size() < SKIPPED_MAX
                                     && !(isHeld && due > nowMillis)
                                     && !GroupState.isClaim(due)
@@ -96,17 +95,14 @@ final class MissedEntries {
     }
 
     /**
-     * Skips those of the returned entries that retention has removed, within {@link
+     * Skips those of the returned entries that were removed or trimmed, within {@link
      * StoredState#with}.
      */
     void skipReturned(GroupState state, long[] places) {
         skip(
                 state,
                 Arrays.stream(places)
-                        .filter(
-                                place ->
-                                        PackedPlace.segment(place) < scannedBefore
-                                                && !isRedriven(state, place))
+                        .filter(place -> place < scannedBefore && !isRedriven(state, place))
                         .distinct()
                         .boxed()
                         .toList());
@@ -138,7 +134,19 @@ final class MissedEntries {
         }
     }
 
-    /** Moves the group's next new entry to the start of a later segment. */
+    /** Skips new entries that were removed or trimmed, even if they were read ahead before. */
+    void skipRemoved() {
+        long next = store.with(GroupState::next);
+        long first =
+                topic.knownIn(view.get())
+                        .map(known -> PackedPlace.of(known.beginning()))
+                        .orElse(next);
+        if (next < first) {
+            skipNew(next, first);
+        }
+    }
+
+    /** Moves the group's next new entry to the topic's beginning, or to a later segment. */
     void skipNew(long from, long to) {
         long missed =
                 topic.knownIn(view.get()).map(known -> countBetween(known, from, to)).orElse(0L);
@@ -149,9 +157,11 @@ final class MissedEntries {
         long removed =
                 known.missedFrom(PackedPlace.position(from))
                         - known.missedFrom(PackedPlace.position(to));
+        long kept = Math.max(from, PackedPlace.of(known.beginning()));
         long lost =
-                known.segment(PackedPlace.segment(from))
-                        .map(segment -> segment.count().orElse(0) - PackedPlace.offset(from))
+                known.segment(PackedPlace.segment(kept))
+                        .filter(segment -> segment.number() < PackedPlace.segment(to))
+                        .map(segment -> segment.count().orElse(0) - PackedPlace.offset(kept))
                         .orElse(0L);
         return removed + Math.max(0, lost);
     }

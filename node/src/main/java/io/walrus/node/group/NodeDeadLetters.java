@@ -8,8 +8,13 @@ import io.walrus.node.append.AppendResult;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
+import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +22,9 @@ import java.util.concurrent.CompletionStage;
 
 /** Dead letters in ordinary topics of the cluster. */
 final class NodeDeadLetters implements DeadLetters {
+
+    /** An append of records is never split, so it must fit into one request to another node. */
+    private static final int RECORD_BYTES_MAX = 512 << 10;
 
     private final Groups.Node node;
     private final MetadataService metadata;
@@ -29,19 +37,49 @@ final class NodeDeadLetters implements DeadLetters {
     }
 
     @Override
-    public CompletionStage<Void> append(String topic, List<Buffer> letters) {
+    public CompletionStage<Void> append(String topic, List<TopicRecord> letters) {
         if (letters.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
         return created(topic)
                 .thenCompose(
                         there ->
-                                Groups.append(
-                                        node,
-                                        topic,
-                                        AppendRequest.of(
-                                                letters.stream().map(Payloads::copyOf).toList())))
-                .thenAccept(NodeDeadLetters::requireStored);
+                                CompletableFuture.allOf(
+                                        requests(letters).stream()
+                                                .map(
+                                                        request ->
+                                                                Groups.append(node, topic, request)
+                                                                        .thenAccept(
+                                                                                NodeDeadLetters
+                                                                                        ::requireStored)
+                                                                        .toCompletableFuture())
+                                                .toArray(CompletableFuture[]::new)));
+    }
+
+    /** The letters of plain entries stay plain, because earlier releases cannot store records. */
+    private static List<AppendRequest> requests(List<TopicRecord> letters) {
+        if (letters.stream().allMatch(TopicRecord::isPlain)) {
+            return List.of(
+                    AppendRequest.of(
+                            letters.stream()
+                                    .map(letter -> Payloads.copyOf(letter.payload()))
+                                    .toList()));
+        }
+        var requests = new ArrayList<AppendRequest>();
+        var batch = new ArrayList<ByteBuffer>();
+        long bytes = 0;
+        for (TopicRecord letter : letters) {
+            Buffer encoded = RecordFormat.encode(letter);
+            if (bytes + encoded.length() > RECORD_BYTES_MAX && !batch.isEmpty()) {
+                requests.add(AppendRequest.ofRecords(batch, ProducerSequence.NONE, 0));
+                batch = new ArrayList<>();
+                bytes = 0;
+            }
+            batch.add(Payloads.copyOf(encoded));
+            bytes += encoded.length();
+        }
+        requests.add(AppendRequest.ofRecords(batch, ProducerSequence.NONE, 0));
+        return requests;
     }
 
     private CompletionStage<?> created(String topic) {

@@ -4,7 +4,6 @@ import io.walrus.client.DeadLetter;
 import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.StoredRecord;
-import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,20 +77,17 @@ final class PendingReader {
         letters.unreadable().stream().map(entryByLetter::get).forEach(all.unreadable()::add);
         for (PlacedEntry letter : letters.entries()) {
             long place = entryByLetter.get(letter.place());
-            DeadLetter.read(letter.payload())
+            StoredRecord stored = StoredRecord.decode(letter.stored());
+            DeadLetter.originalOf(stored.record())
+                    .map(
+                            original ->
+                                    new StoredRecord(
+                                            stored.appendedMillis(),
+                                            StoredRecord.NO_OFFSET,
+                                            original))
                     .ifPresentOrElse(
-                            read ->
-                                    all.entries()
-                                            .add(
-                                                    new PlacedEntry(
-                                                            place,
-                                                            new StoredRecord(
-                                                                            letter.stored()
-                                                                                    .getLong(0),
-                                                                            StoredRecord.NO_OFFSET,
-                                                                            TopicRecord.of(
-                                                                                    read.payload()))
-                                                                    .encode())),
+                            restored ->
+                                    all.entries().add(new PlacedEntry(place, restored.encode())),
                             () -> all.gone().add(place));
         }
         long bytes = all.bytes();

@@ -6,6 +6,7 @@ import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,6 +23,14 @@ final class Redrive {
 
     /** Limits the pending entries with a letter, whose place takes about 90 bytes. */
     private static final int REDRIVEN_MAX = 1_000_000;
+
+    /**
+     * What a redrive needs to know about a dead letter.
+     *
+     * @param place the packed place of the original entry
+     * @param groupId 0 in the letters of earlier releases
+     */
+    private record Letter(long place, long groupId, TopicRecord original) {}
 
     private final GroupOfTopic group;
     private final StoredState store;
@@ -64,7 +73,7 @@ final class Redrive {
                             if (found.entries().isEmpty()) {
                                 return none(acknowledged);
                             }
-                            Map<Long, DeadLetter> own = ownOf(found);
+                            Map<Long, Letter> own = ownOf(found);
                             long next = PackedPlace.of(found.next());
                             return store.with(state -> revive(state, topic, own, next))
                                     .thenCompose(this::orNext);
@@ -91,7 +100,7 @@ final class Redrive {
     }
 
     private CompletionStage<Integer> revive(
-            GroupState state, StoredTopic topic, Map<Long, DeadLetter> own, long next) {
+            GroupState state, StoredTopic topic, Map<Long, Letter> own, long next) {
         if (state.letters().size() >= REDRIVEN_MAX) {
             throw new RefusedException(
                     ErrorCode.AT_LIMIT,
@@ -104,9 +113,9 @@ final class Redrive {
         own.forEach(
                 (at, letter) -> {
                     if (at >= from
-                            && isUnfinished(state, placeOf(letter))
+                            && isUnfinished(state, letter.place())
                             && (letter.groupId() != 0 || mayBeDead(state, at))) {
-                        places.putIfAbsent(placeOf(letter), at);
+                        places.putIfAbsent(letter.place(), at);
                     }
                 });
         store.change(revival(places.values().stream().map(own::get).toList(), state.isByKey()));
@@ -126,29 +135,35 @@ final class Redrive {
         return at >= state.redriven() && state.buried() > state.revived();
     }
 
-    private GroupChange revival(List<DeadLetter> own, boolean isByKey) {
+    private GroupChange revival(List<Letter> own, boolean isByKey) {
         return new GroupChange(
                 Kind.REVIVE,
                 clockMillis.getAsLong(),
-                own.stream().mapToLong(Redrive::placeOf).toArray(),
+                own.stream().mapToLong(Letter::place).toArray(),
                 isByKey
-                        ? own.stream()
-                                .mapToInt(letter -> EntryKey.of(TopicRecord.of(letter.payload())))
-                                .toArray()
+                        ? own.stream().mapToInt(letter -> EntryKey.of(letter.original())).toArray()
                         : new int[0]);
     }
 
     /** The letters of this group that have their payload, by their places. */
-    private Map<Long, DeadLetter> ownOf(ReadResult found) {
-        var own = new LinkedHashMap<Long, DeadLetter>();
+    private Map<Long, Letter> ownOf(ReadResult found) {
+        var own = new LinkedHashMap<Long, Letter>();
         for (int i = 0; i < found.entries().size(); i++) {
             long at = PackedPlace.of(found.from()) + i;
-            DeadLetter.read(new PlacedEntry(at, found.entries().get(i)).payload())
+            TopicRecord record = StoredRecord.decode(found.entries().get(i)).record();
+            DeadLetter.read(record.payload())
                     .filter(letter -> letter.topicId() == group.topic().id())
                     .filter(letter -> letter.group().equals(group.name()))
                     .filter(letter -> letter.groupId() == group.id() || letter.groupId() == 0)
                     .filter(DeadLetterWriter::hasPayload)
-                    .ifPresent(letter -> own.put(at, letter));
+                    .ifPresent(
+                            letter ->
+                                    own.put(
+                                            at,
+                                            new Letter(
+                                                    placeOf(letter),
+                                                    letter.groupId(),
+                                                    DeadLetter.originalOf(record).orElseThrow())));
         }
         return own;
     }

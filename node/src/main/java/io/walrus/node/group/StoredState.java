@@ -186,9 +186,7 @@ final class StoredState {
         synchronized (this) {
             if (state == null) {
                 // A new group has not missed what retention removed before.
-                state = new GroupState(settings, Math.max(start, beginning), isByKey);
-                state.apply(GroupChange.start(start));
-                stored = addSnapshot();
+                stored = create(settings, start, Math.max(start, beginning), isByKey);
             } else if (isByKey && !state.isByKey()) {
                 throw new RefusedException(
                         ErrorCode.BAD_REQUEST,
@@ -200,6 +198,24 @@ final class StoredState {
         }
         log.flush();
         return stored;
+    }
+
+    /** Creates the group at the first place of its partition, unless it exists by now. */
+    CompletionStage<Void> inherit(GroupSettings settings, boolean isByKey) {
+        CompletionStage<Void> stored;
+        synchronized (this) {
+            long first = PackedPlace.of(1, 0);
+            stored = state == null ? create(settings, first, first, isByKey) : log.stored();
+        }
+        log.flush();
+        return stored;
+    }
+
+    private CompletionStage<Void> create(
+            GroupSettings settings, long start, long next, boolean isByKey) {
+        state = new GroupState(settings, next, isByKey);
+        state.apply(GroupChange.start(start));
+        return addSnapshot();
     }
 
     /** The approximate size of the state in memory. */

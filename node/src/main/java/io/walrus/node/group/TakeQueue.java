@@ -186,6 +186,7 @@ final class TakeQueue {
 
     private CompletionStage<List<PlacedEntry>> readNew(int wanted, int bytesMax) {
 
+        missed.skipRemoved();
         long next = store.with(GroupState::next);
         return ahead.read(wanted, bytesMax)
                 .thenApply(

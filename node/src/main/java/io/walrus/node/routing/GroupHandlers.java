@@ -1,13 +1,17 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.json.JsonArray;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.Groups;
+import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -43,7 +47,13 @@ final class GroupHandlers {
                 command,
                 request,
                 own -> toCoordinator(own, topic, command, request),
-                () -> request.answer().accept(noGroup(command)));
+                () -> {
+                    if (InheritedGroups.includes(metadata.view(), topic, command.group())) {
+                        create(topic, command, request);
+                    } else {
+                        request.answer().accept(noGroup(command));
+                    }
+                });
     }
 
     /** Answers TAKE and TAKER. One that waits for entries does so on its client's node. */
@@ -73,6 +83,18 @@ final class GroupHandlers {
 
     /** Creates the group's own topic first. */
     void set(TopicMetadata topic, GroupCommand.OfSettings set, RoutedRequest request) {
+        String letters = set.settings().deadLetters();
+        if (letters.equals(topic.topicName())
+                || !Partition.of(letters).topic().equals(letters)
+                || OffsetsTopic.isOne(letters)) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.BAD_REQUEST,
+                                    "the dead-letter topic must not be the source topic, a single partition or an internal topic, got "
+                                            + letters));
+            return;
+        }
         whenKnown(
                 topic,
                 set,
@@ -81,22 +103,41 @@ final class GroupHandlers {
                 () -> create(topic, set, request));
     }
 
-    private void create(TopicMetadata topic, GroupCommand.OfSettings set, RoutedRequest request) {
+    private void create(TopicMetadata topic, GroupCommand command, RoutedRequest request) {
         changes.register(
-                nameOf(topic, set),
+                nameOf(topic, command),
                 reply -> {
-                    Optional<TopicMetadata> own = metadata.view().topic(nameOf(topic, set));
+                    Optional<TopicMetadata> own = metadata.view().topic(nameOf(topic, command));
                     if (reply instanceof Reply.Err) {
                         forwarder.answer(request, reply);
                     } else if (own.isEmpty()) {
-                        forwarder.answer(request, changedMeanwhile(set));
+                        forwarder.answer(request, changedMeanwhile(command));
+                    } else if (!(command instanceof GroupCommand.OfSettings)
+                            && InheritedGroups.inFirstPartition(
+                                            metadata.view(), topic, command.group())
+                                    .isEmpty()) {
+                        // The group was deleted in all partitions while this one was inheriting it.
+                        changes.delete(
+                                own.get(), deleted -> request.answer().accept(noGroup(command)));
                     } else {
-                        toCoordinator(own.get(), topic, set, request);
+                        toCoordinator(own.get(), topic, command, request);
                     }
                 });
     }
 
     void delete(TopicMetadata topic, GroupCommand.Delete delete, RoutedRequest request) {
+        if (InheritedGroups.includes(metadata.view(), topic, delete.group())) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.BAD_REQUEST,
+                                    "%s inherits group %s from its topic, so the group cannot be deleted in this partition alone; delete the group of %s"
+                                            .formatted(
+                                                    topic.name(),
+                                                    delete.group(),
+                                                    topic.topicName())));
+            return;
+        }
         whenKnown(
                 topic,
                 delete,
@@ -115,12 +156,20 @@ final class GroupHandlers {
     }
 
     private Reply namesOf(TopicMetadata topic) {
+        ClusterMetadata view = metadata.view();
+        long firstId = view.topic(topic.topicName()).orElse(topic).id();
         var names = new JsonArray();
-        metadata.view().topics().keySet().stream()
+        view.topics().keySet().stream()
                 .map(GroupTopic::of)
                 .flatMap(Optional::stream)
-                .filter(own -> own.topicId() == topic.id())
+                .filter(
+                        own ->
+                                own.topicId() == topic.id()
+                                        || (own.topicId() == firstId
+                                                && InheritedGroups.includes(
+                                                        view, topic, own.group())))
                 .map(GroupTopic::group)
+                .distinct()
                 .sorted()
                 .forEach(names::add);
         return new Reply.Json(names.encode());

@@ -17,6 +17,7 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,13 @@ final class GroupNode implements Groups.Node {
     @Override
     public void register(String topic, Consumer<Reply> answer) {
         router.register(topic, answer);
+    }
+
+    @Override
+    public CompletionStage<Reply> ask(Command.OnTopic request) {
+        var reply = new CompletableFuture<Reply>();
+        router.ask(request, false, () -> true, reply::complete);
+        return reply;
     }
 
     @Override

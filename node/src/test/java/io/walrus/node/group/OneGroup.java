@@ -8,9 +8,11 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TrimPoint;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
@@ -25,6 +27,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -64,6 +67,9 @@ final class OneGroup implements Groups.Node {
 
     /** The topic id that each append named. */
     final List<Long> namedIds = new ArrayList<>();
+
+    /** The size of each append of records. */
+    final List<Integer> recordAppendBytes = new ArrayList<>();
 
     String slowTopic = "";
     boolean hasLease = true;
@@ -199,6 +205,15 @@ final class OneGroup implements Groups.Node {
                         RetentionRule.EVERYTHING));
     }
 
+    /** Makes the topic start at that offset of its first segment. */
+    void trim(long offset) {
+        apply(
+                new PartitionCommand.Trim(
+                        "t",
+                        topic("t").id(),
+                        new TrimPoint(offset, new CursorPosition(1, offset))));
+    }
+
     CompletableFuture<Reply> send(GroupCommand command) {
         return groups.answer(own(), topic("t"), command, () -> true)
                 .exceptionally(Refusals::of)
@@ -283,6 +298,10 @@ final class OneGroup implements Groups.Node {
     @Override
     public void append(String name, AppendRequest request, AppendListener listener) {
         namedIds.add(request.topicId());
+        if (request.isRecords()) {
+            recordAppendBytes.add(
+                    request.payloads().stream().mapToInt(ByteBuffer::remaining).sum());
+        }
         TopicMetadata topic = topic(name);
         int open = topic.lastSegment().number();
         if (isDiskFull || !hasLease || (request.segment() != 0 && request.segment() != open)) {
@@ -309,6 +328,11 @@ final class OneGroup implements Groups.Node {
     public void register(String topic, Consumer<Reply> answer) {
         create(topic);
         answer.accept(Reply.ok());
+    }
+
+    @Override
+    public CompletionStage<Reply> ask(Command.OnTopic request) {
+        throw new AssertionError("a topic with one partition has no other one to ask");
     }
 
     @Override
