@@ -55,6 +55,16 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-kafka-client</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For the log's backend on io_uring, which neither module brings to others. -->
     <dependency>
       <groupId>io.netty</groupId>
@@ -170,7 +180,6 @@
         <rocksdb.version>10.10.1</rocksdb.version>
         <chronicle-queue.version>2026.4</chronicle-queue.version>
         <artemis.version>2.42.0</artemis.version>
-        <kafka.version>4.1.0</kafka.version>
         <jnats.version>2.25.0</jnats.version>
       </properties>
       <dependencies>
@@ -202,6 +211,19 @@
           <artifactId>kafka_2.13</artifactId>
           <version>${kafka.version}</version>
           <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-tools</artifactId>
+          <version>${kafka.version}</version>
+          <scope>test</scope>
+          <!-- The performance tools need only the client and an argument parser, which the broker brings. -->
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
         <dependency>
           <groupId>io.nats</groupId>

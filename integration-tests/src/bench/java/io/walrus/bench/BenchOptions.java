@@ -30,7 +30,7 @@ final class BenchOptions {
               --quick             1 round of 1 s after 0.5 s, small fills: a smoke test, not a measurement
               --check             exit 1 if a target is missed
               --list              print rows and engines, measure nothing
-            usage: node | client | cluster | servers [options] measure what goes over the wire; an unknown option prints them
+            usage: node | client | cluster | servers | kafka [options] measure what goes over the wire; an unknown option prints them
             """;
 
     /** What to do. */
@@ -70,7 +70,10 @@ final class BenchOptions {
             return options;
         }
         if (!args[0].equals("engine")) {
-            throw new IllegalArgumentException("the first word says what to measure: expected engine, node, client, cluster or servers, found '" + args[0] + "'");
+            throw new IllegalArgumentException(
+                    "the first word says what to measure: expected engine, node, client, cluster, servers or kafka, found '"
+                            + args[0]
+                            + "'");
         }
         for (int i = 1; i < args.length; i++) {
             i += options.take(args[i], i + 1 < args.length ? args[i + 1] : null);
@@ -87,7 +90,8 @@ final class BenchOptions {
             case "--list" -> action = Action.LIST;
             default -> {
                 if (value == null) {
-                    throw new IllegalArgumentException("unknown option, or one without its value: " + name);
+                    throw new IllegalArgumentException(
+                            "unknown option, or one without its value: " + name);
                 }
                 takeValue(name, value);
                 return 1;
@@ -145,7 +149,10 @@ final class BenchOptions {
         for (String name : named) {
             if (all.stream().noneMatch(row -> row.name().equals(name))) {
                 throw new IllegalArgumentException(
-                        "no row named '" + name + "'; there are " + all.stream().map(Row::name).toList());
+                        "no row named '"
+                                + name
+                                + "'; there are "
+                                + all.stream().map(Row::name).toList());
             }
         }
         return all.stream()

@@ -1,6 +1,7 @@
 package io.walrus.bench;
 
 import io.walrus.bench.engine.Engines;
+import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.bench.servers.ServersBench;
@@ -15,8 +16,8 @@ import java.util.List;
 /**
  * The benchmark of the log engine: tables on standard output, progress on standard error.
  *
- * <p>Exit code 0: all measured; 1: a participant failed, or {@code --check} was given and a target was missed; 2: bad
- * arguments.
+ * <p>Exit code 0: all measured; 1: a participant failed, or {@code --check} was given and a target
+ * was missed; 2: bad arguments.
  */
 public final class EngineBench {
     private final BenchOptions options;
@@ -36,6 +37,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("servers")) {
             System.exit(ServersBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("kafka")) {
+            System.exit(KafkaBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {
@@ -61,13 +65,19 @@ public final class EngineBench {
         return true;
     }
 
-    /** Later runs need no Maven: {@code java @target/bench.args …} has the class path of this one. */
+    /**
+     * Later runs need no Maven: {@code java @target/bench.args …} has the class path of this one.
+     */
     private static void writeArgumentFile() throws IOException {
         Path target = Path.of("target");
         if (Files.isDirectory(target)) {
             Files.writeString(
                     target.resolve("bench.args"),
-                    "-cp \"" + System.getProperty("java.class.path") + "\"\n" + EngineBench.class.getName() + "\n");
+                    "-cp \""
+                            + System.getProperty("java.class.path")
+                            + "\"\n"
+                            + EngineBench.class.getName()
+                            + "\n");
         }
     }
 
@@ -91,7 +101,9 @@ public final class EngineBench {
             for (Row row : rows) {
                 Scores scores = measure(row, memory);
                 emit(report, Table.of(row, scores));
-                good &= scores.failures().isEmpty() && (!options.check() || row.missed(scores).isEmpty());
+                good &=
+                        scores.failures().isEmpty()
+                                && (!options.check() || row.missed(scores).isEmpty());
             }
         }
         Files.createDirectories(options.results());
@@ -106,18 +118,30 @@ public final class EngineBench {
         report.append(text).append('\n');
     }
 
-    /** Round by round, and in each round every participant in turn: what disturbs one disturbs its neighbours. */
+    /**
+     * Round by round, and in each round every participant in turn: what disturbs one disturbs its
+     * neighbours.
+     */
     private Scores measure(Row row, WarmMemory memory) throws Exception {
         Scores scores = new Scores();
         List<Participant> running = new ArrayList<>(row.participants());
         for (int round = 1; round <= options.rounds(); round++) {
             for (Participant participant : List.copyOf(running)) {
-                progress.printf("%s round %d/%d %s … ", row.name(), round, options.rounds(), participant.label());
+                progress.printf(
+                        "%s round %d/%d %s … ",
+                        row.name(), round, options.rounds(), participant.label());
                 progress.flush();
-                RunDirectory runDirectory = new RunDirectory(options, row.name(), row.name() + "-" + participant.label() + "-" + round);
+                RunDirectory runDirectory =
+                        new RunDirectory(
+                                options,
+                                row.name(),
+                                row.name() + "-" + participant.label() + "-" + round);
                 try {
                     memory.giveToNextRun();
-                    scores.add(participant.label(), round, row.script().run(runDirectory, participant));
+                    scores.add(
+                            participant.label(),
+                            round,
+                            row.script().run(runDirectory, participant));
                     progress.println(scores.line(participant.label(), round, row));
                 } catch (ChildProcessException e) {
                     progress.println(e.getMessage());

@@ -1,0 +1,319 @@
+package io.walrus.bench.kafka;
+
+import static java.util.stream.Collectors.joining;
+
+import io.walrus.bench.engine.KafkaBrokerMain;
+import io.walrus.bench.wire.Peers;
+import io.walrus.it.process.WalrusJar;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/** A new cluster of Walrus nodes or Kafka brokers on loopback. Closing it deletes its data. */
+final class Brokers implements AutoCloseable {
+    enum Kind {
+        WALRUS,
+        KAFKA;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+
+    /** The JVM options of Kafka's start script, apart from the heap size. */
+    private static final List<String> KAFKA_JVM =
+            List.of(
+                    "-XX:+UseG1GC",
+                    "-XX:MaxGCPauseMillis=20",
+                    "-XX:InitiatingHeapOccupancyPercent=35",
+                    "-XX:+ExplicitGCInvokesConcurrent",
+                    "-XX:MaxInlineLevel=15");
+
+    private static final List<String> KAFKA_SETTINGS =
+            List.of(
+                    // Kafka's defaults. The longer timeouts of the other suites would delay its
+                    // start.
+                    "controller.quorum.election.timeout.ms=1000",
+                    "controller.quorum.fetch.timeout.ms=2000",
+                    // Neither delay is measured, but both would make the suite take longer.
+                    "group.initial.rebalance.delay.ms=0",
+                    "log.segment.delete.delay.ms=0");
+
+    final Kind kind;
+    private final KafkaOptions options;
+    private final int nodes;
+    private final boolean isDurable;
+    private final Path dir;
+    private final int[] ports;
+    private final List<Process> processes = new ArrayList<>();
+    private final Admin admin;
+    private int topicCount;
+
+    /** Prepares the cluster without starting it. */
+    Brokers(Kind kind, int nodes, boolean isDurable, KafkaOptions options) throws IOException {
+        this.kind = kind;
+        this.options = options;
+        this.nodes = nodes;
+        this.isDurable = isDurable;
+        this.dir = Files.createTempDirectory(options.dir, kind.label()).toAbsolutePath();
+        this.ports = freePortPairs(nodes);
+        this.admin = Admin.create(eagerClient());
+    }
+
+    /** Starts all nodes at once, and waits until they have formed a cluster. */
+    void start() throws IOException, InterruptedException {
+        String clusterId = Uuid.randomUuid().toString();
+        for (int node = 0; node < nodes; node++) {
+            Path data = Files.createDirectory(dir.resolve("node" + node));
+            ProcessBuilder command =
+                    kind == Kind.WALRUS ? walrus(node, data) : kafka(node, data, clusterId);
+            processes.add(
+                    command.redirectErrorStream(true)
+                            .redirectOutput(ProcessBuilder.Redirect.appendTo(log(node).toFile()))
+                            .start());
+        }
+        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
+        while (!isFormed()) {
+            if (System.nanoTime() - deadline > 0
+                    || !processes.stream().allMatch(Process::isAlive)) {
+                throw new IOException(
+                        kind.label() + " did not start; see the logs beside " + log(0));
+            }
+            Thread.sleep(20);
+        }
+    }
+
+    private boolean isFormed() throws InterruptedException {
+        try {
+            return admin.describeCluster(new DescribeClusterOptions().timeoutMs(1000))
+                            .nodes()
+                            .get()
+                            .size()
+                    == nodes;
+        } catch (ExecutionException notYet) {
+            return false;
+        }
+    }
+
+    private ProcessBuilder walrus(int node, Path data) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                WalrusJar.path().resolveSibling("walrus").toString(),
+                                "node",
+                                "--node-id",
+                                Integer.toString(node + 1),
+                                "--data-dir",
+                                data.toString(),
+                                "--client-port",
+                                "0",
+                                "--kafka-port",
+                                Integer.toString(ports[node]),
+                                "--raft-port",
+                                Integer.toString(ports[node] + 1),
+                                "--fsync",
+                                isDurable ? "each" : "none"));
+        if (node > 0) {
+            command.addAll(List.of("--join", "127.0.0.1:" + (ports[0] + 1)));
+        }
+        command.addAll(options.walrusFlags);
+        ProcessBuilder builder = new ProcessBuilder(command);
+        // The node's own warm-up would compete with Kafka's runs for the processors.
+        builder.environment().put("WALRUS_WARM_UP", "0");
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment()
+                .put("JDK_JAVA_OPTIONS", "-Xmx" + options.heap + " " + options.walrusJvm);
+        return builder;
+    }
+
+    private ProcessBuilder kafka(int node, Path data, String clusterId) {
+        String voters =
+                IntStream.range(0, nodes)
+                        .mapToObj(i -> (i + 1) + "@127.0.0.1:" + (ports[i] + 1))
+                        .collect(joining(","));
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-Xmx" + options.heap,
+                                "-Dlogback.configurationFile=bench-logback.xml"));
+        command.addAll(KAFKA_JVM);
+        KAFKA_SETTINGS.forEach(
+                setting -> command.add("-D" + KafkaBrokerMain.SETTING_PREFIX + setting));
+        command.addAll(
+                List.of(
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        KafkaBrokerMain.class.getName(),
+                        data.toString(),
+                        Integer.toString(ports[node]),
+                        Integer.toString(node + 1),
+                        clusterId,
+                        voters));
+        return new ProcessBuilder(command);
+    }
+
+    String addresses() {
+        return Arrays.stream(ports).mapToObj(port -> "127.0.0.1:" + port).collect(joining(","));
+    }
+
+    /**
+     * Creates a topic on all nodes, and returns once each partition has acknowledged one record.
+     */
+    String createTopic(int partitions) throws ExecutionException, InterruptedException {
+        String topic = "bench-" + ++topicCount;
+        Map<String, String> configs = new HashMap<>();
+        if (kind == Kind.KAFKA) {
+            configs.put("min.insync.replicas", Integer.toString(nodes / 2 + 1));
+            if (isDurable) {
+                configs.put("flush.messages", "1");
+            }
+        }
+        admin.createTopics(List.of(new NewTopic(topic, partitions, (short) nodes).configs(configs)))
+                .all()
+                .get();
+        try (var producer =
+                new KafkaProducer<>(
+                        eagerClient(), new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (int partition = 0; partition < partitions; partition++) {
+                producer.send(new ProducerRecord<>(topic, partition, null, new byte[1])).get();
+            }
+        }
+        return topic;
+    }
+
+    /** Returns the number of records in the topic, apart from those of {@link #createTopic}. */
+    long recordCount(String topic, int partitions) throws ExecutionException, InterruptedException {
+        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+        for (int partition = 0; partition < partitions; partition++) {
+            ends.put(new TopicPartition(topic, partition), OffsetSpec.latest());
+        }
+        return admin.listOffsets(ends).all().get().values().stream()
+                .mapToLong(end -> end.offset() - 1)
+                .sum();
+    }
+
+    /** Deletes the topic and flushes the page cache, so that the next run finds an idle disk. */
+    void deleteTopic(String topic) throws ExecutionException, InterruptedException, IOException {
+        admin.deleteTopics(List.of(topic)).all().get();
+        new ProcessBuilder("sync", "--file-system", dir.toString()).start().waitFor();
+    }
+
+    /** Returns a field of {@code /proc/PID/status}, such as VmRSS, averaged over the nodes. */
+    double memoryMib(String field) throws IOException {
+        long kib = 0;
+        for (Process process : processes) {
+            for (String line :
+                    Files.readAllLines(Path.of("/proc", Long.toString(process.pid()), "status"))) {
+                if (line.startsWith(field + ":")) {
+                    kib += Long.parseLong(line.replaceAll("\\D", ""));
+                }
+            }
+        }
+        return kib / 1024.0 / nodes;
+    }
+
+    /** Returns the processor time that all nodes have used so far. */
+    long cpuNanos() {
+        return processes.stream()
+                .mapToLong(
+                        process ->
+                                process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
+                .sum();
+    }
+
+    /** Returns the disk space that the file system has allocated to all nodes. */
+    long diskBytes() throws IOException {
+        Process du = new ProcessBuilder("du", "-s", "-B1", dir.toString()).start();
+        return Long.parseLong(
+                new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                        .split("\\s")[0]);
+    }
+
+    /** Short backoffs keep the client's own waiting out of the time to the first record. */
+    private Map<String, Object> eagerClient() {
+        return Map.of(
+                "bootstrap.servers",
+                addresses(),
+                "reconnect.backoff.ms",
+                20,
+                "reconnect.backoff.max.ms",
+                20,
+                "retry.backoff.ms",
+                20,
+                "retry.backoff.max.ms",
+                20,
+                "metadata.recovery.strategy",
+                "none");
+    }
+
+    private Path log(int node) {
+        return options.results.resolve(kind.label() + "-node" + (node + 1) + ".log");
+    }
+
+    /** Each node listens for Kafka clients on one of these ports, and for Raft on the next. */
+    private static int[] freePortPairs(int count) throws IOException {
+        List<ServerSocket> held = new ArrayList<>();
+        int[] ports = new int[count];
+        int found = 0;
+        // Stay below the ephemeral range, where a client's own connection could take the port.
+        for (int port = ThreadLocalRandom.current().nextInt(10_000, 20_000);
+                found < count;
+                port += 2) {
+            try {
+                held.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+                held.add(new ServerSocket(port + 1, 1, InetAddress.getLoopbackAddress()));
+                ports[found++] = port;
+            } catch (BindException inUse) {
+                // Try the next pair.
+            }
+        }
+        for (ServerSocket socket : held) {
+            socket.close();
+        }
+        return ports;
+    }
+
+    @Override
+    public void close() throws IOException {
+        admin.close(Duration.ZERO);
+        if (kind == Kind.WALRUS && !options.walrusJvm.isEmpty()) {
+            // A profiler writes its results when the JVM exits normally.
+            processes.forEach(Process::destroy);
+            processes.forEach(
+                    process ->
+                            process.onExit()
+                                    .completeOnTimeout(
+                                            process, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                                    .join());
+        }
+        Peers.end(processes, dir);
+    }
+}

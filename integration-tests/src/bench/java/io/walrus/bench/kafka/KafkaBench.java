@@ -1,0 +1,296 @@
+package io.walrus.bench.kafka;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.walrus.bench.kafka.KafkaRow.Measure;
+import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.machine.Machine;
+import io.walrus.bench.machine.WarmMemory;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.NetworkClient;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures Walrus and Kafka in turns, and prints a Markdown table.
+ *
+ * <p>The exit code is 1 if a run failed or {@code --check} found a missed target, and 2 for bad
+ * arguments.
+ */
+public final class KafkaBench {
+    private static final long FIRST_RUN_RECORDS = 5_000;
+
+    private record Run(Brokers.Kind system, Workload workload) {}
+
+    private final KafkaOptions options;
+    private final List<KafkaRow> rows;
+    private final PrintStream progress;
+    private final PerfTools tools;
+    private final WarmMemory memory;
+    private final Results results;
+
+    /** The tools take a number of records, so the previous rate decides how many fill a run. */
+    private final Map<Run, Double> lastRates = new HashMap<>();
+
+    private KafkaBench(
+            KafkaOptions options, List<KafkaRow> rows, WarmMemory memory, PrintStream progress)
+            throws IOException {
+        this.options = options;
+        this.rows = rows;
+        this.progress = progress;
+        this.memory = memory;
+        this.tools = new PerfTools(options);
+        this.results = new Results(rows);
+    }
+
+    /** Runs the suite and returns the exit code. */
+    public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
+        KafkaOptions options;
+        List<KafkaRow> rows;
+        try {
+            options = new KafkaOptions(List.of(args).subList(1, args.length));
+            rows = options.select(KafkaRow.all());
+        } catch (IllegalArgumentException badArgument) {
+            progress.println(badArgument.getMessage() + "\n" + KafkaOptions.USAGE);
+            return 2;
+        }
+        if (options.list) {
+            rows.forEach(row -> out.printf("%-22s %s%n", row.name(), row.measure().unit));
+            return 0;
+        }
+        // The clients warn about every connection attempt while a server is still starting.
+        ((Logger) LoggerFactory.getLogger(NetworkClient.class)).setLevel(Level.ERROR);
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(
+                                () ->
+                                        ProcessHandle.current()
+                                                .children()
+                                                .forEach(ProcessHandle::destroyForcibly)));
+        Files.createDirectories(options.results);
+        String header =
+                Machine.describe(options.dir) + "\n\nCommand: `" + String.join(" ", args) + "`\n\n";
+        Machine.warnIfBusy(progress);
+        try (WarmMemory memory = new WarmMemory(options.warmGib, progress)) {
+            KafkaBench bench = new KafkaBench(options, rows, memory, progress);
+            boolean isComplete = bench.measureAll();
+            String report = header + bench.results.table();
+            out.print(report);
+            Files.writeString(
+                    options.results.resolve("kafka-" + System.currentTimeMillis() + ".md"), report);
+            return isComplete && (!options.check || bench.results.reachesAllTargets()) ? 0 : 1;
+        }
+    }
+
+    /** Returns false if a run failed. The results until then are kept. */
+    private boolean measureAll() {
+        try {
+            for (int nodes : List.of(1, 3)) {
+                measureWarmServers(nodes, false);
+                measureWarmServers(nodes, true);
+            }
+            for (Workload workload : workloads(row -> row.measure().needsNewServers())) {
+                for (int round = 0; round < options.rounds; round++) {
+                    for (Brokers.Kind system : options.systems) {
+                        measureNewServers(system, workload);
+                    }
+                }
+            }
+            return true;
+        } catch (Exception failure) {
+            failure.printStackTrace(progress);
+            return false;
+        }
+    }
+
+    /** Rows with the same number of nodes and the same durability share their servers. */
+    private void measureWarmServers(int nodes, boolean isDurable) throws Exception {
+        List<Workload> workloads =
+                workloads(
+                        row ->
+                                !row.measure().needsNewServers()
+                                        && row.workload().nodes() == nodes
+                                        && row.workload().isDurable() == isDurable);
+        if (workloads.isEmpty()) {
+            return;
+        }
+        List<Brokers> clusters = new ArrayList<>();
+        try {
+            for (Brokers.Kind system : options.systems) {
+                Brokers brokers = new Brokers(system, nodes, isDurable, options);
+                clusters.add(brokers);
+                brokers.start();
+                warmUp(brokers, workloads);
+            }
+            for (int round = 0; round < options.rounds; round++) {
+                for (Workload workload : workloads) {
+                    for (Brokers brokers : clusters) {
+                        memory.giveToNextRun();
+                        produceAndConsume(brokers, workload, true);
+                        memory.stop();
+                    }
+                }
+                // Neither system always runs first.
+                Collections.reverse(clusters);
+            }
+        } finally {
+            for (Brokers brokers : clusters) {
+                brokers.close();
+            }
+        }
+    }
+
+    private void warmUp(Brokers brokers, List<Workload> workloads) throws Exception {
+        progress.println("warming up " + brokers.kind.label());
+        long start = System.nanoTime();
+        for (int run = 0;
+                run < workloads.size() || secondsSince(start) < options.warmupSeconds;
+                run++) {
+            produceAndConsume(brokers, workloads.get(run % workloads.size()), false);
+        }
+    }
+
+    private void produceAndConsume(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        Run run = new Run(brokers.kind, workload);
+        Double lastRate = lastRates.get(run);
+        long records =
+                Math.min(
+                        recordsMax(),
+                        Math.max(
+                                FIRST_RUN_RECORDS,
+                                lastRate == null ? 0 : (long) (lastRate * options.seconds)));
+        String topic = brokers.createTopic(workload.partitions());
+        long cpuBefore = brokers.cpuNanos();
+        double rate = produce(brokers, topic, workload, records);
+        lastRates.put(run, rate);
+        if (isMeasured) {
+            Measure measure = workload.isDurable() ? Measure.DURABLE : Measure.PRODUCE;
+            report(brokers, measure, workload, rate, cpuNote(brokers, cpuBefore, records));
+        }
+        if (isSelected(Measure.CONSUME, workload) || isSelected(Measure.MEMORY_BUSY, workload)) {
+            consume(brokers, topic, workload, records + workload.partitions(), isMeasured);
+        }
+        if (isMeasured) {
+            reportMemory(brokers, Measure.MEMORY_BUSY, workload);
+        }
+        brokers.deleteTopic(topic);
+    }
+
+    private double produce(Brokers brokers, String topic, Workload workload, long records)
+            throws Exception {
+        double rate = tools.produce(brokers, topic, workload.codec(), records);
+        long stored = brokers.recordCount(topic, workload.partitions());
+        if (stored != records) {
+            throw new IOException(
+                    brokers.kind.label()
+                            + " acknowledged "
+                            + records
+                            + " records, but stores "
+                            + stored);
+        }
+        return rate;
+    }
+
+    /** Reading is faster than writing, so a measurement reads the topic until its time is up. */
+    private void consume(
+            Brokers brokers, String topic, Workload workload, long records, boolean isMeasured)
+            throws Exception {
+        long start = System.nanoTime();
+        long cpuBefore = brokers.cpuNanos();
+        long total = 0;
+        long fetchMillis = 0;
+        do {
+            PerfTools.Consumed consumed = tools.consume(brokers, topic, records);
+            total += consumed.records();
+            fetchMillis += consumed.fetchMillis();
+        } while (isMeasured && secondsSince(start) < options.seconds);
+        if (isMeasured) {
+            report(
+                    brokers,
+                    Measure.CONSUME,
+                    workload,
+                    total * 1000.0 / fetchMillis,
+                    cpuNote(brokers, cpuBefore, total));
+        }
+    }
+
+    private void measureNewServers(Brokers.Kind system, Workload workload) throws Exception {
+        try (Brokers brokers =
+                new Brokers(system, workload.nodes(), workload.isDurable(), options)) {
+            long start = System.nanoTime();
+            brokers.start();
+            String topic = brokers.createTopic(workload.partitions());
+            report(brokers, Measure.START, workload, secondsSince(start) * 1000, "");
+            reportMemory(brokers, Measure.MEMORY_IDLE, workload);
+            if (isSelected(Measure.DISK, workload)) {
+                long before = brokers.diskBytes();
+                long records = recordsMax() / 2;
+                produce(brokers, topic, workload, records);
+                report(
+                        brokers,
+                        Measure.DISK,
+                        workload,
+                        100.0 * (brokers.diskBytes() - before) / (records * tools.payloadBytes()),
+                        "");
+            }
+        }
+    }
+
+    private void reportMemory(Brokers brokers, Measure measure, Workload workload)
+            throws IOException {
+        String note =
+                String.format(
+                        Locale.ROOT,
+                        ", of which %,.0f MiB are mapped files",
+                        brokers.memoryMib("RssFile"));
+        report(brokers, measure, workload, brokers.memoryMib("VmRSS"), note);
+    }
+
+    private void report(
+            Brokers brokers, Measure measure, Workload workload, double score, String note) {
+        if (isSelected(measure, workload)) {
+            KafkaRow row = new KafkaRow(measure, workload);
+            results.add(row, brokers.kind, score);
+            progress.printf(
+                    Locale.ROOT,
+                    "%s %s: %,.0f %s%s%n",
+                    row.name(),
+                    brokers.kind.label(),
+                    score,
+                    measure.unit,
+                    note);
+        }
+    }
+
+    private boolean isSelected(Measure measure, Workload workload) {
+        return rows.contains(new KafkaRow(measure, workload));
+    }
+
+    private List<Workload> workloads(Predicate<KafkaRow> filter) {
+        return rows.stream().filter(filter).map(KafkaRow::workload).distinct().toList();
+    }
+
+    private long recordsMax() {
+        return (long) (((long) options.mibMax << 20) / tools.payloadBytes());
+    }
+
+    private static String cpuNote(Brokers brokers, long cpuBefore, long records) {
+        return String.format(
+                Locale.ROOT,
+                ", %.2f µs of server CPU per record",
+                (brokers.cpuNanos() - cpuBefore) / 1000.0 / records);
+    }
+
+    private static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+}

@@ -1,0 +1,79 @@
+package io.walrus.bench.kafka;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** One line of the result table: what is measured, and under which load. */
+record KafkaRow(Measure measure, Workload workload) {
+
+    /** The cluster and the topic that a run uses. */
+    record Workload(int nodes, int partitions, String codec, boolean isDurable) {}
+
+    /** A quantity, with its target for the ratio of Walrus to Kafka. NaN means no target. */
+    enum Measure {
+        DURABLE("durable-%3$s-n%1$d-p%2$d", "records/s", 3),
+        PRODUCE("produce-%3$s-n%1$d-p%2$d", "records/s", 1),
+        CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
+        START("start-n%d", "ms", 0.5),
+        MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
+        MEMORY_BUSY("memory-busy-n%d", "MiB per node", 0.5),
+        DISK("disk-%3$s", "% of the payload", Double.NaN);
+
+        private final String nameFormat;
+        final String unit;
+        final double target;
+
+        Measure(String nameFormat, String unit, double target) {
+            this.nameFormat = nameFormat;
+            this.unit = unit;
+            this.target = target;
+        }
+
+        boolean isRate() {
+            return this == DURABLE || this == PRODUCE || this == CONSUME;
+        }
+
+        boolean needsNewServers() {
+            return this == START || this == MEMORY_IDLE || this == DISK;
+        }
+    }
+
+    static List<KafkaRow> all() {
+        List<KafkaRow> rows = new ArrayList<>();
+        for (Measure measure : List.of(Measure.DURABLE, Measure.PRODUCE, Measure.CONSUME)) {
+            boolean isDurable = measure == Measure.DURABLE;
+            for (String codec : isDurable ? List.of("none") : List.of("none", "lz4")) {
+                for (int nodes : List.of(1, 3)) {
+                    for (int partitions : List.of(1, 12)) {
+                        rows.add(
+                                new KafkaRow(
+                                        measure,
+                                        new Workload(nodes, partitions, codec, isDurable)));
+                    }
+                }
+            }
+        }
+        for (Measure measure : List.of(Measure.START, Measure.MEMORY_IDLE, Measure.MEMORY_BUSY)) {
+            for (int nodes : List.of(1, 3)) {
+                int partitions = measure.needsNewServers() ? 1 : 12;
+                rows.add(
+                        new KafkaRow(
+                                measure,
+                                new Workload(
+                                        nodes, partitions, "none", measure.needsNewServers())));
+            }
+        }
+        rows.add(new KafkaRow(Measure.DISK, new Workload(1, 1, "lz4", false)));
+        return rows;
+    }
+
+    String name() {
+        return String.format(
+                Locale.ROOT,
+                measure.nameFormat,
+                workload.nodes(),
+                workload.partitions(),
+                workload.codec());
+    }
+}
