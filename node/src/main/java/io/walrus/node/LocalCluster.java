@@ -35,7 +35,8 @@ public final class LocalCluster {
      * @param firstClientPort the client port of node 1, with the other nodes on the following
      *     ports, or 0 to pick free ports
      * @param change sets further options on every node; the cluster overrides the node id, the data
-     *     directory, the client and Raft ports and {@code join}
+     *     directory, the client and Raft ports and {@code join}. A fixed {@code kafkaPort} is that
+     *     of node 1, with the other nodes on the following ports
      * @throws IOException if the directory contains other files or cannot be written
      */
     public static LocalCluster create(
@@ -67,6 +68,9 @@ public final class LocalCluster {
                     draft.nodeId = nodeId;
                     draft.dataDir = dir.resolve("node" + nodeId).toString();
                     draft.clientPort = ports.client(nodeId);
+                    if (draft.kafkaPort > 0) {
+                        draft.kafkaPort += nodeId - 1;
+                    }
                     draft.raftPort = ports.raft(nodeId);
                     draft.join = nodeId == 1 ? List.of() : List.of(ports.founder());
                 });
@@ -103,6 +107,15 @@ public final class LocalCluster {
     public String addresses() {
         return String.join(
                 ",", nodes.stream().map(node -> "127.0.0.1:" + node.clientPort()).toList());
+    }
+
+    /**
+     * Returns the nodes' Kafka addresses, as a value for a client's {@code bootstrap.servers}.
+     *
+     * @throws IllegalStateException if the nodes have no Kafka port, or have not started
+     */
+    public String kafkaBootstrapServers() {
+        return String.join(",", nodes.stream().map(WalrusNode::kafkaBootstrapServers).toList());
     }
 
     /**

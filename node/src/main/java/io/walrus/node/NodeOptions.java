@@ -2,6 +2,9 @@ package io.walrus.node;
 
 import static io.walrus.node.options.NodeOption.CLIENT_PORT;
 import static io.walrus.node.options.NodeOption.HTTP_PORT;
+import static io.walrus.node.options.NodeOption.KAFKA_AUTO_CREATE;
+import static io.walrus.node.options.NodeOption.KAFKA_PARTITIONS;
+import static io.walrus.node.options.NodeOption.KAFKA_PORT;
 import static io.walrus.node.options.NodeOption.MEMORY_BYTES_MAX;
 import static io.walrus.node.options.NodeOption.MONITOR_MILLIS;
 import static io.walrus.node.options.NodeOption.NODE_ID;
@@ -24,13 +27,9 @@ import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
 import io.walrus.node.protocol.ProtocolOptions;
 import io.walrus.node.task.NodeMemory;
-import io.walrus.text.TimeSpan;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -102,6 +101,12 @@ import java.util.Map;
  *     {@code auto}
  * @param memoryBytesMax the total memory budget for the requests, replies and read-ahead of all
  *     connections; 0 means a third of the heap, but at most half of the direct memory
+ * @param kafkaPort the port for Kafka clients; 0 picks a free port, and -1 disables the port
+ * @param kafkaHost the address to listen on for Kafka clients, or empty to use the client host
+ * @param kafkaAdvertise the host or {@code host:port} that Kafka clients use to reach this node, or
+ *     empty to derive it from the address that the node listens on
+ * @param kafkaAutoCreate whether Kafka clients create the topics that they use
+ * @param kafkaPartitions the default number of partitions of a topic that a Kafka client creates
  */
 public record NodeOptions(
         int nodeId,
@@ -142,16 +147,19 @@ public record NodeOptions(
         String tokensFile,
         int replicas,
         String storage,
-        long memoryBytesMax) {
+        long memoryBytesMax,
+        int kafkaPort,
+        String kafkaHost,
+        String kafkaAdvertise,
+        boolean kafkaAutoCreate,
+        int kafkaPartitions) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
-    private static final long MEMORY_BYTES_MIN = 4 << 20;
-
     /**
-     * The port number that disables the client port or the HTTP port. A node without a client port
-     * is accessible only through {@link WalrusNode#client}.
+     * The port number that disables the client, HTTP or Kafka port. A node without a client port is
+     * accessible only through {@link WalrusNode#client}.
      */
     public static final int NO_PORT = -1;
 
@@ -164,16 +172,12 @@ public record NodeOptions(
                 join.stream()
                         .map(member -> Advertised.parse("join", member.strip(), true).text())
                         .toList();
-        clientHost = hostOf("client host", clientHost);
-        raftHost = hostOf("raft host", raftHost);
-        httpHost = hostOf("HTTP host", httpHost);
+        clientHost = OptionRules.hostOf("client host", clientHost);
+        raftHost = OptionRules.hostOf("raft host", raftHost);
+        httpHost = OptionRules.hostOf("HTTP host", httpHost);
         NODE_ID.check(nodeId);
         CLIENT_PORT.check(clientPort);
-        if (clientPort == NO_PORT && !join.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "a node that joins a cluster must have a client port, because other nodes"
-                            + " forward requests to it; got -1 (no port)");
-        }
+        OptionRules.checkJoin(clientPort, join);
         HTTP_PORT.check(httpPort);
         RAFT_PORT.check(raftPort);
         SEGMENT_ENTRIES_MAX.check(segmentEntriesMax);
@@ -181,34 +185,109 @@ public record NodeOptions(
         TOPICS_MAX.check(topicsMax);
         MONITOR_MILLIS.check(monitorMillis);
         REPLICAS.check(replicas);
-        MEMORY_BYTES_MAX.check(memoryBytesMax);
-        if (0 < memoryBytesMax && memoryBytesMax < MEMORY_BYTES_MIN) {
-            throw new IllegalArgumentException(
-                    "memory budget: expected 0 (derived from the heap) or at least 4 MiB, got "
-                            + memoryBytesMax);
-        }
+        OptionRules.checkMemory(memoryBytesMax);
         RPC_TIMEOUT_MILLIS.check(rpcTimeoutMillis);
         Advertised.parse("raft advertise host", raftAdvertiseHost, false);
         Advertised.parse("client advertise address", clientAdvertise, true);
         fsync = fsync.strip().toLowerCase(Locale.ROOT);
-        parseFsync(fsync);
+        OptionRules.parseFsync(fsync);
         storage = storage.strip().toLowerCase(Locale.ROOT);
-        parseStorage(storage);
-        reads = readRule(reads.strip().toLowerCase(Locale.ROOT)).word();
-        if (tlsCert.isEmpty() != tlsKey.isEmpty() || tlsCert.isEmpty() && !tlsCa.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "TLS requires both a certificate and its key (--tls-cert and --tls-key); got certificate '%s', key '%s', CA '%s'"
-                            .formatted(tlsCert, tlsKey, tlsCa));
-        }
-        if (httpTls && tlsCert.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "--http-tls requires a certificate and its key; set --tls-cert and --tls-key");
-        }
-        if (!tokensFile.isEmpty() && clusterSecret.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "--tokens requires a cluster secret, because a client could otherwise"
-                            + " impersonate a node; set WALRUS_CLUSTER_SECRET");
-        }
+        OptionRules.parseStorage(storage);
+        reads = OptionRules.readRule(reads.strip().toLowerCase(Locale.ROOT)).word();
+        OptionRules.checkTls(tlsCert, tlsKey, tlsCa, httpTls);
+        OptionRules.checkTokens(tokensFile, clusterSecret);
+        KAFKA_PORT.check(kafkaPort);
+        KAFKA_PARTITIONS.check(kafkaPartitions);
+        kafkaHost = OptionRules.hostOf("Kafka host", kafkaHost);
+        OptionRules.checkKafkaAdvertise(kafkaAdvertise);
+    }
+
+    /** Creates options without a Kafka port. */
+    public NodeOptions(
+            int nodeId,
+            String dataDir,
+            String instanceKey,
+            String clientHost,
+            int clientPort,
+            String raftHost,
+            int raftPort,
+            String raftAdvertiseHost,
+            String clientAdvertise,
+            List<String> join,
+            String clusterSecret,
+            boolean allowInsecure,
+            String fsync,
+            String reads,
+            long segmentEntriesMax,
+            long segmentBytesMax,
+            long monitorMillis,
+            long rpcTimeoutMillis,
+            int frameBytesMax,
+            int connectionsMax,
+            int topicsMax,
+            int inFlightRequestsMax,
+            int inFlightBytesMax,
+            long idleMillis,
+            long frameMillis,
+            long slowReaderMillis,
+            int storageWorkers,
+            String httpHost,
+            int httpPort,
+            int httpConnectionsMax,
+            long httpRequestMillis,
+            boolean httpTls,
+            String tlsCert,
+            String tlsKey,
+            String tlsCa,
+            String tokensFile,
+            int replicas,
+            String storage,
+            long memoryBytesMax) {
+        this(
+                nodeId,
+                dataDir,
+                instanceKey,
+                clientHost,
+                clientPort,
+                raftHost,
+                raftPort,
+                raftAdvertiseHost,
+                clientAdvertise,
+                join,
+                clusterSecret,
+                allowInsecure,
+                fsync,
+                reads,
+                segmentEntriesMax,
+                segmentBytesMax,
+                monitorMillis,
+                rpcTimeoutMillis,
+                frameBytesMax,
+                connectionsMax,
+                topicsMax,
+                inFlightRequestsMax,
+                inFlightBytesMax,
+                idleMillis,
+                frameMillis,
+                slowReaderMillis,
+                storageWorkers,
+                httpHost,
+                httpPort,
+                httpConnectionsMax,
+                httpRequestMillis,
+                httpTls,
+                tlsCert,
+                tlsKey,
+                tlsCa,
+                tokensFile,
+                replicas,
+                storage,
+                memoryBytesMax,
+                NO_PORT,
+                "",
+                "",
+                (boolean) KAFKA_AUTO_CREATE.byDefault(),
+                (int) KAFKA_PARTITIONS.byDefault());
     }
 
     /** Creates options with the default memory budget, which is derived from the heap size. */
@@ -372,25 +451,10 @@ public record NodeOptions(
                 (String) STORAGE.byDefault());
     }
 
-    /** An IPv6 address may stand in brackets, and is kept without. */
-    private static String hostOf(String what, String text) {
-        boolean isPlain = text.matches("[A-Za-z0-9._-]*");
-        if (isPlain) {
-            return text;
-        }
-        Advertised host = Advertised.parse(what, text, false);
-        if (host.port() != 0) {
-            throw new IllegalArgumentException(
-                    "%s: expected a host without a port, got '%s'; the port is a separate option"
-                            .formatted(what, text));
-        }
-        return host.host();
-    }
-
     private static NodeOptions defaults() {
         var draft = new Draft();
         OptionValues.defaults().applyTo(draft);
-        return draft.build();
+        return OptionRules.build(draft);
     }
 
     /**
@@ -426,12 +490,12 @@ public record NodeOptions(
 
     @JsonIgnore
     FsyncPolicy fsyncPolicy() {
-        return parseFsync(fsync);
+        return OptionRules.parseFsync(fsync);
     }
 
     @JsonIgnore
     Backend backend() {
-        return parseStorage(storage);
+        return OptionRules.parseStorage(storage);
     }
 
     @JsonIgnore
@@ -465,54 +529,6 @@ public record NodeOptions(
         return ReadRule.of(reads);
     }
 
-    private static ReadRule readRule(String text) {
-        if (!List.of("at-most-once", "strictly-at-once", "at-least-once").contains(text)) {
-            throw new IllegalArgumentException(
-                    "reads: expected at-most-once or at-least-once, got '" + text + "'");
-        }
-        return ReadRule.of(text);
-    }
-
-    private static Backend parseStorage(String text) {
-        return switch (text) {
-            case "mapped" -> Backend.MAPPED;
-            case "channel" -> Backend.FILE_CHANNEL;
-            case "io-uring" -> Backend.IO_URING;
-            case "auto" -> Backend.AUTO;
-            default ->
-                    throw new IllegalArgumentException(
-                            "storage: expected mapped, channel, io-uring or auto, got '%s'"
-                                    .formatted(text));
-        };
-    }
-
-    private static FsyncPolicy parseFsync(String text) {
-        try {
-            if (text.equals("each")) {
-                return FsyncPolicy.each();
-            }
-            if (text.equals("none")) {
-                return FsyncPolicy.none();
-            }
-            if (text.startsWith("window:")) {
-                return FsyncPolicy.window(millis(text.substring("window:".length())));
-            }
-            return FsyncPolicy.every(millis(text));
-        } catch (NumberFormatException unreadable) {
-            throw new IllegalArgumentException(
-                    "fsync: expected each, none, window:<ms> or <ms>, got '" + text + "'");
-        }
-    }
-
-    private static Duration millis(String text) {
-        long millis =
-                TimeSpan.parse(text).map(Duration::toMillis).orElseGet(() -> Long.valueOf(text));
-        if (millis < 1) {
-            throw new NumberFormatException();
-        }
-        return Duration.ofMillis(millis);
-    }
-
     /**
      * Returns a copy of these options with the given changes, for example {@code DEFAULTS.with(d ->
      * d.clientPort = 0)}.
@@ -520,9 +536,9 @@ public record NodeOptions(
      * @throws IllegalArgumentException if the resulting options are invalid
      */
     public NodeOptions with(java.util.function.Consumer<Draft> change) {
-        Draft draft = Draft.of(this);
+        Draft draft = JSON.convertValue(this, Draft.class);
         change.accept(draft);
-        return draft.build();
+        return OptionRules.build(draft);
     }
 
     /**
@@ -570,29 +586,10 @@ public record NodeOptions(
         public int replicas;
         public String storage;
         public long memoryBytesMax;
-
-        static Draft of(NodeOptions from) {
-            return JSON.convertValue(from, Draft.class);
-        }
-
-        NodeOptions build() {
-            RecordComponent[] components = NodeOptions.class.getRecordComponents();
-            var types = new Class<?>[components.length];
-            var values = new Object[components.length];
-            try {
-                for (int i = 0; i < components.length; i++) {
-                    types[i] = components[i].getType();
-                    values[i] = Draft.class.getField(components[i].getName()).get(this);
-                }
-                return NodeOptions.class.getConstructor(types).newInstance(values);
-            } catch (InvocationTargetException refused) {
-                throw refused.getCause() instanceof RuntimeException cause
-                        ? cause
-                        : new IllegalStateException(refused);
-            } catch (ReflectiveOperationException missing) {
-                throw new IllegalStateException(
-                        "NodeOptions.Draft must have a field for each record component", missing);
-            }
-        }
+        public int kafkaPort;
+        public String kafkaHost;
+        public String kafkaAdvertise;
+        public boolean kafkaAutoCreate;
+        public int kafkaPartitions;
     }
 }

@@ -25,6 +25,7 @@ import io.walrus.node.protocol.ProtocolVerticle;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
+import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.storage.LeasedWrites;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
@@ -35,10 +36,6 @@ import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
-import io.walrus.text.HostPort;
-import io.walrus.text.TextFile;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +55,6 @@ final class NodeWiring {
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
     private static final int PEER_CONNECTIONS_PER_LOOP = 2;
-    private static final int PROPOSALS_PER_RPC = 3;
     private static final int PEER_CONNECT_MILLIS = 1_000;
 
     private final Vertx vertx;
@@ -84,14 +80,14 @@ final class NodeWiring {
     private volatile PeerLinks peers;
     private volatile SegmentStore store;
     private volatile LocalVerticle local;
-    private volatile AccessRules access = AccessRules.open();
-    private volatile WatchedFiles<AccessRules> tokens;
     private volatile ReservedPort reservedPort;
     private volatile int clientPort;
     private volatile boolean isStopping;
     private volatile long diskTimer = -1;
     private final NodeConsole console;
     private final PortTls tls;
+    private final TokensFile tokens;
+    private final KafkaPort kafka;
     private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
 
     /**
@@ -116,6 +112,8 @@ final class NodeWiring {
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.tls = new PortTls(vertx, options, this::secure);
+        this.tokens = new TokensFile(vertx, options);
+        this.kafka = new KafkaPort(vertx, options, scheduler);
     }
 
     /**
@@ -124,12 +122,14 @@ final class NodeWiring {
     Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
         return tls.start()
-                .compose(read -> readTokens())
-                .compose(read -> checkProtobuf())
+                .compose(read -> tokens.start())
+                .compose(read -> kafka.load())
+                .compose(loaded -> checkProtobuf())
                 .compose(usable -> folders.check())
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
                 .compose(adopted -> reserveClientPort())
+                .compose(held -> kafka.reserve())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deploy, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
@@ -137,6 +137,7 @@ final class NodeWiring {
                 .compose(stamped -> startRouting())
                 .compose(routing -> openForThisProcess())
                 .compose(opened -> openClientPort())
+                .compose(opened -> openKafkaPort())
                 .onSuccess(
                         serving -> {
                             if (!isStopping) {
@@ -151,6 +152,7 @@ final class NodeWiring {
             listener.secure(changed).onFailure(failure -> keepsEarlier("client", failure));
         }
         console.secure(changed).onFailure(failure -> keepsEarlier("HTTP", failure));
+        kafka.secure(changed).onFailure(failure -> keepsEarlier("Kafka", failure));
         if (peers != null) {
             peers.reconnect();
         }
@@ -165,29 +167,9 @@ final class NodeWiring {
                 failure.getMessage());
     }
 
-    private Future<Void> readTokens() {
-        if (options.tokensFile().isEmpty()) {
-            return Future.succeededFuture();
-        }
-        Path file = Path.of(options.tokensFile());
-        tokens =
-                new WatchedFiles<>(
-                        vertx, List.of(file), () -> rulesOf(file), read -> access = read);
-        return tokens.start();
-    }
-
-    private static AccessRules rulesOf(Path file) throws IOException {
-        String text = TextFile.read(file);
-        try {
-            return AccessRules.parse(text);
-        } catch (IllegalArgumentException refused) {
-            throw new IllegalArgumentException(file + ": " + refused.getMessage(), refused);
-        }
-    }
-
     /** The current rules. */
     AccessRules access() {
-        return access;
+        return tokens.rules();
     }
 
     /** The metadata member checks this too, but only after the log has been created. */
@@ -292,14 +274,17 @@ final class NodeWiring {
             return Future.succeededFuture();
         }
         Future<Void> listening = releaseClientPort();
-        int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        for (int i = 0; i < loops; i++) {
+        for (int i = 0; i < listenersPerPort(); i++) {
             listening = listening.compose(before -> deployListener(open));
         }
         return listening.onSuccess(
                 all ->
                         peers.replicateOn(
                                 listeners.stream().map(ProtocolVerticle::eventLoop).toList()));
+    }
+
+    static int listenersPerPort() {
+        return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     }
 
     private Future<Void> deployListener(ProtocolVerticle.Services open) {
@@ -311,40 +296,23 @@ final class NodeWiring {
                         tls.forServer(),
                         clientConnections,
                         clockNanos);
+        return listen(listener).onSuccess(id -> listeners.add(listener)).mapEmpty();
+    }
+
+    private Future<String> listen(Deployable listener) {
         return parts.deploy(
-                        outOfMemory.watched(listener),
-                        ThreadingModel.EVENT_LOOP,
-                        NodeParts.Stage.LISTENERS)
-                .onSuccess(id -> listeners.add(listener))
-                .mapEmpty();
+                outOfMemory.watched(listener),
+                ThreadingModel.EVENT_LOOP,
+                NodeParts.Stage.LISTENERS);
     }
 
     private Future<Void> startMetadata() {
         if (isStopping) {
             return Future.failedFuture(stoppedEarly());
         }
-        var toOthers = Advertised.parse("raft", options.raftAdvertiseHost(), false);
-        var toClients = Advertised.parse("client", options.clientAdvertise(), true);
-        var raft =
-                new RaftMetadataOptions()
-                        .nodeId(options.nodeId())
-                        .dataDir(folders.metadata())
-                        .raftHost(options.raftHost())
-                        .raftPort(options.raftPort())
-                        .advertiseHost(toOthers.host())
-                        .advertisePort(toOthers.port())
-                        // Others put a port behind it as it is.
-                        .clientHost(HostPort.bracketed(toClients.hostOr(options.clientHost())))
-                        .clientPort(toClients.portOr(clientPort))
-                        .join(options.join())
-                        .expectedCluster(folders.expectedCluster())
-                        .bootstrap(options.join().isEmpty())
-                        .replicationFactor(options.replicas())
-                        .ackQuorum(options.replicas() / 2 + 1)
+        RaftMetadataOptions raft =
+                MemberOptions.of(options, folders, clientPort)
                         .addressNew(isAddressNew)
-                        .proposalTimeoutMillis(proposalMillis())
-                        .sharedSecret(options.clusterSecret())
-                        .allowInsecure(options.allowInsecure())
                         .nanoClock(clockNanos);
         starting =
                 Future.fromCompletionStage(
@@ -375,14 +343,6 @@ final class NodeWiring {
     private IllegalStateException stoppedEarly() {
         return new IllegalStateException(
                 "node " + options.nodeId() + " was stopped before it was ready");
-    }
-
-    /**
-     * Short enough that an unanswered seal is looked up and tried again while its writers still
-     * wait.
-     */
-    private long proposalMillis() {
-        return Math.max(1, options.rpcTimeoutMillis() / PROPOSALS_PER_RPC);
     }
 
     void tellFailure(Throwable cause) {
@@ -486,12 +446,28 @@ final class NodeWiring {
                                 console.openCounts(),
                                 console.replicas()),
                         membership,
-                        () -> access,
+                        tokens::rules,
                         peerToken()::equals,
                         memory);
         return services.tryComplete(open)
                 ? listenForClients(open)
                 : Future.failedFuture(stoppedEarly());
+    }
+
+    private Future<Void> openKafkaPort() {
+        var node =
+                new KafkaFrontEnd.Node(
+                        vertx,
+                        metadata.holder(),
+                        plane,
+                        metadata,
+                        metadata::liveNodes,
+                        scheduler,
+                        memory,
+                        leasedWrites,
+                        tokens::rules,
+                        clientConnections);
+        return kafka.open(node, tls, this::listen);
     }
 
     /** Completes when the node has left its cluster because it was asked to. */
@@ -523,12 +499,11 @@ final class NodeWiring {
         tls.stop();
         outOfMemory.stop();
         vertx.cancelTimer(diskTimer);
-        if (tokens != null) {
-            tokens.stop();
-        }
+        tokens.stop();
         return parts.stop(NodeParts.Stage.SERVICES)
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)
+                .eventually(kafka::close)
                 .eventually(this::closePeers)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
@@ -561,6 +536,10 @@ final class NodeWiring {
 
     int httpPort() {
         return console.port();
+    }
+
+    KafkaPort kafka() {
+        return kafka;
     }
 
     NodeMemory memory() {

@@ -63,7 +63,8 @@ final class StartFailure {
      * The same failure, with the option to change if the client or Raft port could not be bound.
      */
     static Throwable withPortOption(Throwable failure, NodeOptions options) {
-        if (!(causeOf(failure, BindException.class) instanceof BindException refused)) {
+        if (!(causeOf(failure, BindException.class) instanceof BindException refused)
+                || refused instanceof KafkaPort.Unavailable) {
             return failure;
         }
         if (causeOf(failure, MetadataStartException.class) instanceof MetadataStartException raft) {
@@ -81,7 +82,7 @@ final class StartFailure {
     }
 
     /**
-     * @param port the prefix of the port's options: client, raft or http
+     * @param port the prefix of the port's options: client, raft, http or kafka
      */
     static String portAdvice(String port, Throwable refusal) {
         String reason = String.valueOf(refusal.getMessage()).toLowerCase(Locale.ROOT);

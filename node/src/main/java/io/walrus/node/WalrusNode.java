@@ -224,7 +224,26 @@ public final class WalrusNode {
         return wiring.httpPort();
     }
 
-    /** Returns the number of open client connections. */
+    /**
+     * Returns the port for Kafka clients, or -1 if it is disabled. The value is available once
+     * {@link #start} has completed.
+     */
+    public int kafkaPort() {
+        return wiring.kafka().port();
+    }
+
+    /**
+     * Returns the {@code host:port} that this node advertises to Kafka clients, which is also a
+     * value for their {@code bootstrap.servers}.
+     *
+     * @throws IllegalStateException if the node has no Kafka port, or {@link #start} has not
+     *     completed
+     */
+    public String kafkaBootstrapServers() {
+        return wiring.kafka().advertised();
+    }
+
+    /** Returns the number of open connections on the client port and the Kafka port. */
     public int connections() {
         return wiring.clientConnections().open();
     }

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.options.OptionValues;
 import java.io.IOException;
@@ -65,6 +66,14 @@ final class DevCommand implements Callable<Integer> {
     private int httpPort;
 
     @Option(
+            names = "--kafka-port",
+            paramLabel = "PORT",
+            description =
+                    "Kafka port of node 1, usually 9092; nodes 2 and 3 use the next two ports. 0"
+                            + " picks free ports (default: none).")
+    private int kafkaPort = NodeOptions.NO_PORT;
+
+    @Option(
             names = "--no-prompt",
             description = "Do not open a prompt; run until Ctrl-C or SIGTERM.")
     private boolean noPrompt;
@@ -81,7 +90,9 @@ final class DevCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (isNoPort("--port", port) || isNoPort("--http-port", httpPort)) {
+        if (isNoPort("--port", port)
+                || isNoPort("--http-port", httpPort)
+                || (kafkaPort != NodeOptions.NO_PORT && isNoPort("--kafka-port", kafkaPort))) {
             return 2;
         }
         Path dir = dataDir != null ? dataDir : Files.createTempDirectory("walrus-dev-");
@@ -121,6 +132,7 @@ final class DevCommand implements Callable<Integer> {
                 draft -> {
                     fromEnvironment.applyTo(draft);
                     draft.instanceKey = "";
+                    draft.kafkaPort = kafkaPort;
                     draft.httpPort = httpPort == 0 ? 0 : nextHttpPort.getAndIncrement();
                 });
     }
@@ -165,6 +177,9 @@ final class DevCommand implements Callable<Integer> {
                         : "data is deleted on exit; use --data-dir DIR to keep it");
         err.println(
                 "from another terminal: walrus --addr " + cluster.addresses() + " put TOPIC DATA");
+        if (kafkaPort != NodeOptions.NO_PORT) {
+            err.println("for Kafka clients: bootstrap.servers=" + cluster.kafkaBootstrapServers());
+        }
         if (noPrompt) {
             err.println("stop it with Ctrl-C or SIGTERM");
         }

@@ -5,18 +5,30 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
 
-/** Warns of a client port that other machines reach without tokens or TLS. */
+/** Warns of a client port or Kafka port that other machines reach without tokens or TLS. */
 final class ExposedPort {
 
     private ExposedPort() {}
 
     /** One line; empty if only this machine reaches the port, or tokens and TLS protect it. */
     static Optional<String> warning(NodeOptions options) {
+        return warning(options, "client", options.clientHost(), options.clientPort());
+    }
+
+    /** As {@link #warning}, for the Kafka port. */
+    static Optional<String> kafkaWarning(NodeOptions options) {
+        return warning(options, "Kafka", kafkaHost(options), options.kafkaPort());
+    }
+
+    static String kafkaHost(NodeOptions options) {
+        return options.kafkaHost().isEmpty() ? options.clientHost() : options.kafkaHost();
+    }
+
+    private static Optional<String> warning(
+            NodeOptions options, String name, String host, int port) {
         boolean hasTokens = !options.tokensFile().isEmpty();
         boolean hasTls = !options.tlsCert().isEmpty();
-        if (options.clientPort() == NodeOptions.NO_PORT
-                || hasTokens && hasTls
-                || isLoopback(options.clientHost())) {
+        if (port == NodeOptions.NO_PORT || (hasTokens && hasTls) || isLoopback(host)) {
             return Optional.empty();
         }
         String what =
@@ -25,7 +37,7 @@ final class ExposedPort {
                         : "anyone who can reach it can read, write and delete data; use --tokens to"
                                 + " require authentication"
                                 + (hasTls ? "" : " and --tls-cert to enable TLS");
-        return Optional.of("the client port is open on " + options.clientHost() + ": " + what);
+        return Optional.of("the " + name + " port is open on " + host + ": " + what);
     }
 
     /** An unknown host makes the start fail, with a better message. */

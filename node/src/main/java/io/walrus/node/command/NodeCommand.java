@@ -208,6 +208,7 @@ class NodeCommand implements Callable<Integer> {
             throw badOption;
         }
         ExposedPort.warning(options).ifPresent(line -> err.println("walrus node: " + line));
+        ExposedPort.kafkaWarning(options).ifPresent(line -> err.println("walrus node: " + line));
         return serve(creating.join(), options, warmUpMax, pollMax, startedNanos);
     }
 

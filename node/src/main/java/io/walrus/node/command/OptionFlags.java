@@ -34,7 +34,13 @@ final class OptionFlags implements IModelTransformer {
                                 option.text()
                                         + (shown.isEmpty() ? "." : " (default: " + shown + ")."));
         return switch (option.kind()) {
-            case SWITCH -> flag.type(Boolean.class).arity("0").build();
+            case SWITCH ->
+                    option.valueLabel().isEmpty()
+                            ? flag.type(Boolean.class).arity("0").build()
+                            : flag.type(Boolean.class)
+                                    .arity("1")
+                                    .paramLabel(option.valueLabel())
+                                    .build();
             case LIST ->
                     flag.type(List.class)
                             .auxiliaryTypes(String.class)

@@ -20,7 +20,7 @@ public final class StartMessage {
         walrus %s: node %d is ready after %.1f s (%s)
           clients  %s
           raft     %s  %s of %s
-        %s\
+        %s%s\
           data     %s  fsync: %s
           recovery %s
           stop it with Ctrl-C or SIGTERM
@@ -36,6 +36,7 @@ public final class StartMessage {
                         HostPort.text(options.raftHost(), node.raftPort()),
                         node.raftStatus().role().toLowerCase(Locale.ROOT),
                         members == 1 ? "a cluster of one" : members + " members",
+                        kafkaLine(node),
                         options.httpPort() == NodeOptions.NO_PORT
                                 ? ""
                                 : "  console  %s://%s/%n"
@@ -47,5 +48,18 @@ public final class StartMessage {
                                 .normalize(),
                         options.fsync(),
                         node.recovery().summary());
+    }
+
+    private static String kafkaLine(WalrusNode node) {
+        NodeOptions options = node.options();
+        if (options.kafkaPort() == NodeOptions.NO_PORT) {
+            return "";
+        }
+        String listened = HostPort.text(ExposedPort.kafkaHost(options), node.kafkaPort());
+        String advertised = node.kafkaBootstrapServers();
+        return "  kafka    %s%s%n"
+                .formatted(
+                        listened,
+                        advertised.equals(listened) ? "" : "  advertised as " + advertised);
     }
 }

@@ -57,6 +57,13 @@ public final class DoctorCommand implements Callable<Integer> {
     private int raftPort;
 
     @Option(
+            names = "--kafka-port",
+            paramLabel = "PORT",
+            defaultValue = "0",
+            description = "Kafka port to check; 0 skips the check (default: 0).")
+    private int kafkaPort;
+
+    @Option(
             names = "--millis",
             paramLabel = "N",
             defaultValue = "1000",
@@ -82,7 +89,11 @@ public final class DoctorCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (!isPort(clientPort) || !isPort(raftPort) || millis < 1 || millis > MILLIS_MAX) {
+        if (!isPort(clientPort)
+                || !isPort(raftPort)
+                || !isPort(kafkaPort)
+                || millis < 1
+                || millis > MILLIS_MAX) {
             err.println(
                     "walrus doctor: ports must be between 0 and 65535, and --millis must be between"
                             + " 1 and 60000; see --help");
@@ -92,6 +103,7 @@ public final class DoctorCommand implements Callable<Integer> {
         List<Finding> findings = new ArrayList<>(MachineCheck.check());
         addPort(findings, "client", clientPort);
         addPort(findings, "raft", raftPort);
+        addPort(findings, "kafka", kafkaPort);
         findings.addAll(DiskCheck.check(existing));
         findings.add(StorageCheck.check());
         DiskCheck.growth(dataDir, System.currentTimeMillis()).ifPresent(findings::add);

@@ -100,6 +100,16 @@ public final class WalrusExtension
         return new WalrusExtension(size, change.andThen(further));
     }
 
+    /**
+     * Returns a copy of this extension whose nodes also serve Kafka clients, on free ports. This
+     * requires the dependency {@code io.walrus:walrus-node} with the classifier {@code kafka}.
+     *
+     * @see #kafkaBootstrapServers
+     */
+    public WalrusExtension withKafka() {
+        return with(draft -> draft.kafkaPort = 0);
+    }
+
     /** Returns an in-process client of node 1. It is closed when the cluster stops. */
     public WalrusClient client() {
         return node(1).client();
@@ -117,6 +127,15 @@ public final class WalrusExtension
     /** Returns the nodes' client addresses in the form {@code host:port,host:port}. */
     public String addresses() {
         return running().addresses();
+    }
+
+    /**
+     * Returns the value for a Kafka client's {@code bootstrap.servers}.
+     *
+     * @throws IllegalStateException unless the extension was created {@link #withKafka}
+     */
+    public String kafkaBootstrapServers() {
+        return running().kafkaBootstrapServers();
     }
 
     /** Returns the Vert.x instance that the nodes run on. Tests may use it too. */

@@ -71,6 +71,42 @@ public enum NodeOption {
                     120_000L,
                     "Maximum time to receive an HTTP request, or for a response to make"
                             + " no progress, before the connection is closed")),
+    KAFKA_PORT(
+            row(
+                            "kafkaPort",
+                            Kind.PORT,
+                            -1,
+                            "Port to listen on for Kafka clients, usually 9092; 0 picks a free port")
+                    .portOrNone("Kafka port")
+                    .flag("PORT", "--kafka-port")),
+    KAFKA_HOST(
+            row("kafkaHost", Kind.TEXT, "", "Address to listen on for Kafka clients")
+                    .unset("the client host")
+                    .flag("HOST", "--kafka-host")),
+    KAFKA_ADVERTISE(
+            row(
+                            "kafkaAdvertise",
+                            Kind.TEXT,
+                            "",
+                            "Address that Kafka clients use to reach this node")
+                    .unset("the Kafka host and port")
+                    .flag("HOST[:PORT]", "--kafka-advertise")),
+    KAFKA_AUTO_CREATE(
+            row(
+                            "kafkaAutoCreate",
+                            Kind.SWITCH,
+                            true,
+                            "Create a topic when a Kafka client first uses it")
+                    .unset("true")
+                    .flag("true|false", "--kafka-auto-create")),
+    KAFKA_PARTITIONS(
+            row(
+                            "kafkaPartitions",
+                            Kind.NUMBER,
+                            1,
+                            "Default number of partitions of a topic that a Kafka client creates")
+                    .range("Kafka partitions", 1, 10_000, "1 to 10000")
+                    .flag("N", "--kafka-partitions")),
     RAFT_PORT(
             row(
                             "raftPort",

@@ -1,6 +1,7 @@
 package io.walrus.node.kafka.api;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import java.util.ArrayList;
@@ -19,11 +20,8 @@ public final class Brokers {
     private final Node self;
     private final Supplier<Set<Integer>> liveNodes;
 
-    /**
-     * @param self this node with its advertised address
-     */
-    public Brokers(Node self, Supplier<Set<Integer>> liveNodes) {
-        this.self = self;
+    public Brokers(int nodeId, KafkaAddress advertised, Supplier<Set<Integer>> liveNodes) {
+        this.self = broker(nodeId, advertised);
         this.liveNodes = liveNodes;
     }
 
@@ -39,7 +37,7 @@ public final class Brokers {
             if (id == self.id()) {
                 brokers.add(self);
             } else if (live.contains(id)) {
-                published(view, id).ifPresent(brokers::add);
+                view.kafkaAddress(id).ifPresent(address -> brokers.add(broker(id, address)));
             }
         }
         return brokers.isEmpty() ? List.of(self) : brokers;
@@ -77,7 +75,7 @@ public final class Brokers {
         return (int) Math.min(segment.epoch(), Integer.MAX_VALUE);
     }
 
-    private static Optional<Node> published(ClusterMetadata view, int id) {
-        return Optional.empty();
+    private static Node broker(int id, KafkaAddress address) {
+        return new Node(id, address.host(), address.port());
     }
 }

@@ -5,6 +5,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.routing.Router;
+import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;

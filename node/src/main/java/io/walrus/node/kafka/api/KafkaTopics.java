@@ -3,6 +3,7 @@ package io.walrus.node.kafka.api;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.protocol.Partition;
@@ -25,9 +26,6 @@ import org.apache.kafka.common.Uuid;
  */
 public final class KafkaTopics implements AutoCloseable {
 
-    /** The prefix of the internal topics in which the listener keeps its own state. */
-    public static final String INTERNAL_PREFIX = "__kafka";
-
     private final long clusterBits;
     private final Map<Long, String> namesById = new ConcurrentHashMap<>();
     private final Map<String, Long> idsByName = new HashMap<>();
@@ -43,9 +41,9 @@ public final class KafkaTopics implements AutoCloseable {
     /** Returns whether a Kafka client may use this name for a topic. */
     public static boolean isVisible(String name) {
         return TopicName.isLegal(name)
-                && name.indexOf('@') < 0
+                && !TopicName.hasPartition(name)
                 && !GroupTopic.isOne(name)
-                && !name.startsWith(INTERNAL_PREFIX);
+                && !OffsetsTopic.isOne(name);
     }
 
     /** Returns a topic, which is also its partition 0. */
@@ -67,7 +65,11 @@ public final class KafkaTopics implements AutoCloseable {
 
     /** Returns Kafka's id of a topic, given its partition 0. */
     public Uuid idOf(TopicMetadata topic) {
-        return new Uuid(clusterBits, topic.id());
+        return idOf(topic.id());
+    }
+
+    public Uuid idOf(long topicId) {
+        return new Uuid(clusterBits, topicId);
     }
 
     /** Returns the topic with one of Kafka's ids. */

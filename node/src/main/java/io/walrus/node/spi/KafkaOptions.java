@@ -1,4 +1,4 @@
-package io.walrus.node.kafka.api;
+package io.walrus.node.spi;
 
 import io.walrus.node.protocol.ProtocolOptions;
 
@@ -9,9 +9,13 @@ import io.walrus.node.protocol.ProtocolOptions;
  * @param rpcTimeoutMillis how long a request waits for a leader or for another node
  * @param createsTopics whether a Metadata request may create the topics that it names
  * @param partitions the number of partitions of a topic that is created without a number
+ * @param topicsMax the maximum number of partitions of all topics together
+ * @param segmentBytesMax the size at which this node rolls a segment over
  */
 public record KafkaOptions(
         ProtocolOptions connections,
         long rpcTimeoutMillis,
         boolean createsTopics,
-        int partitions) {}
+        int partitions,
+        int topicsMax,
+        long segmentBytesMax) {}

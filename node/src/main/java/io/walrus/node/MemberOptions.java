@@ -1,0 +1,39 @@
+package io.walrus.node;
+
+import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.text.HostPort;
+
+/** Derives the options of a node's member of the Raft group. */
+final class MemberOptions {
+
+    /** An unanswered seal must be looked up and retried while its writers are still waiting. */
+    private static final int PROPOSALS_PER_RPC = 3;
+
+    private MemberOptions() {}
+
+    /**
+     * @param clientPort the port that the node has reserved for clients
+     */
+    static RaftMetadataOptions of(NodeOptions options, NodeFolders folders, int clientPort) {
+        var toOthers = Advertised.parse("raft", options.raftAdvertiseHost(), false);
+        var toClients = Advertised.parse("client", options.clientAdvertise(), true);
+        return new RaftMetadataOptions()
+                .nodeId(options.nodeId())
+                .dataDir(folders.metadata())
+                .raftHost(options.raftHost())
+                .raftPort(options.raftPort())
+                .advertiseHost(toOthers.host())
+                .advertisePort(toOthers.port())
+                // Others put a port behind it as it is.
+                .clientHost(HostPort.bracketed(toClients.hostOr(options.clientHost())))
+                .clientPort(toClients.portOr(clientPort))
+                .join(options.join())
+                .expectedCluster(folders.expectedCluster())
+                .bootstrap(options.join().isEmpty())
+                .replicationFactor(options.replicas())
+                .ackQuorum(options.replicas() / 2 + 1)
+                .proposalTimeoutMillis(Math.max(1, options.rpcTimeoutMillis() / PROPOSALS_PER_RPC))
+                .sharedSecret(options.clusterSecret())
+                .allowInsecure(options.allowInsecure());
+    }
+}

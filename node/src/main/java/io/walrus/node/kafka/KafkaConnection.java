@@ -1,0 +1,380 @@
+package io.walrus.node.kafka;
+
+import io.netty.buffer.ByteBuf;
+import io.vertx.core.Context;
+import io.vertx.core.net.NetSocket;
+import io.walrus.node.kafka.RequestRunner.Result;
+import io.walrus.node.protocol.ProtocolOptions;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.text.HostPort;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection of a Kafka client, on its event loop.
+ *
+ * <p>Kafka runs one request of a connection at a time. Here, consecutive Produce requests start in
+ * order without waiting for each other, so that they share a sync. Any other request runs alone.
+ * Replies are sent in the order of the requests.
+ *
+ * <p>The socket is not read while too much is unanswered, while the client does not read its
+ * replies, or while the node has no memory for the next request.
+ */
+final class KafkaConnection implements FrameReader.Owner {
+
+    /** A connection has stalled if it finishes no frame and moves few bytes for this long. */
+    static final long STALL_MILLIS = 1_000;
+
+    private static final int PROGRESS_BYTES_MIN = 64 << 10;
+    private static final int UNSENT_BYTES_MAX = 64 << 10;
+
+    /** Lets a last reply reach the client, since a close with unread bytes resets the socket. */
+    private static final long LINGER_MILLIS = 100;
+
+    /** A request that has started. It does not keep its frame, whose memory is released first. */
+    private static final class Exchange {
+        final int length;
+        volatile @Nullable Result result;
+
+        Exchange(int length) {
+            this.length = length;
+        }
+    }
+
+    private final KafkaSocket socket;
+    private final Context eventLoop;
+    private final KafkaVerticle.Shared shared;
+    private final ProtocolOptions options;
+    private final MemoryBudget replyMemory;
+    private final String clientName;
+    private final Authentication authentication;
+    private final FrameReader reader;
+    private final RequestRunner runner;
+    private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
+
+    private final Deque<Frame> waiting = new ArrayDeque<>();
+    private final Deque<Exchange> started = new ArrayDeque<>();
+    private boolean isProducing;
+    private long inFlightBytes;
+    private long unsentBytes;
+    private boolean isWaitingForReplyMemory;
+    private boolean isPaused;
+
+    /** False once the client has disconnected, or the node has decided to close the connection. */
+    private volatile boolean isOpen = true;
+
+    private final long openedNanos;
+    private long activeNanos;
+    private long partialSinceNanos;
+    private long drainedNanos;
+    private long progressNanos;
+    private long progressBytes;
+    private boolean hasFinishedFrame;
+
+    KafkaConnection(NetSocket netSocket, Context eventLoop, KafkaVerticle.Shared shared) {
+        this.socket = new KafkaSocket(netSocket);
+        this.eventLoop = eventLoop;
+        this.shared = shared;
+        this.options = shared.options();
+        this.replyMemory = shared.memory().budget(NodeMemory.Use.REPLIES);
+        InetSocketAddress address = socket.remoteAddress();
+        this.clientName = HostPort.text(address.getHostString(), address.getPort());
+        this.authentication = new Authentication(shared.access());
+        var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
+        this.reader = new FrameReader(this, limits, shared.memory(), this::runBeforeTurn);
+        var client = new RequestRunner.Client(address, netSocket.isSsl(), () -> isOpen);
+        this.runner = new RequestRunner(shared.apis(), limits, authentication, client, eventLoop);
+        this.openedNanos = shared.clock().nanoTime();
+        this.activeNanos = openedNanos;
+        this.partialSinceNanos = openedNanos;
+        this.drainedNanos = openedNanos;
+        this.progressNanos = openedNanos;
+        socket.onRead(this::onRead);
+    }
+
+    private void onRead(ByteBuf read) {
+        if (reader.pendingBytes() == 0) {
+            partialSinceNanos = shared.clock().nanoTime();
+        }
+        reader.add(read);
+        applyPressure();
+    }
+
+    @Override
+    public void onFrame(Frame frame) {
+        waiting.add(frame);
+        inFlightBytes += frame.length();
+        hasFinishedFrame = true;
+        activeNanos = shared.clock().nanoTime();
+        partialSinceNanos = activeNanos;
+        scheduleTurn();
+    }
+
+    @Override
+    public void onGarbage(String reason) {
+        abort(reason);
+    }
+
+    @Override
+    public boolean isUnauthenticated() {
+        return authentication.isPending();
+    }
+
+    @Override
+    public boolean expectsRawToken() {
+        return authentication.expectsRawToken();
+    }
+
+    @Override
+    public long inFlightBytes() {
+        return inFlightBytes;
+    }
+
+    /** Any thread may call. One turn serves all frames and results that have arrived by then. */
+    private void scheduleTurn() {
+        if (isTurnScheduled.compareAndSet(false, true)) {
+            runBeforeTurn(() -> isTurnScheduled.set(false));
+        }
+    }
+
+    private void runBeforeTurn(Runnable task) {
+        try {
+            eventLoop.runOnContext(
+                    unused -> {
+                        task.run();
+                        turn();
+                    });
+        } catch (RejectedExecutionException stopped) {
+            // Vert.x has been closed, and the connection with it.
+            isOpen = false;
+        }
+    }
+
+    private void turn() {
+        sendReady();
+        while (!waiting.isEmpty() && mayStart(waiting.element())) {
+            start(waiting.remove());
+        }
+        sendReady();
+        applyPressure();
+    }
+
+    private boolean mayStart(Frame frame) {
+        if (frame.isProduce() && !authentication.expectsRawToken()) {
+            return started.isEmpty() || isProducing;
+        }
+        return started.isEmpty() && unsentBytes <= UNSENT_BYTES_MAX && hasReplyMemory();
+    }
+
+    /** Most replies cannot reserve memory in advance, so they wait while the budget is exceeded. */
+    private boolean hasReplyMemory() {
+        if (replyMemory.freeBytes() >= 0) {
+            return true;
+        }
+        if (!isWaitingForReplyMemory) {
+            isWaitingForReplyMemory = true;
+            replyMemory.reserveLater(
+                    0, true, () -> runBeforeTurn(() -> isWaitingForReplyMemory = false));
+        }
+        return false;
+    }
+
+    private void start(Frame frame) {
+        if (!isOpen && !frame.isProduce()) {
+            inFlightBytes -= frame.length();
+            frame.release();
+            return;
+        }
+        var exchange = new Exchange(frame.length());
+        started.add(exchange);
+        isProducing = frame.isProduce();
+        runner.run(
+                frame,
+                result -> {
+                    replyMemory.reserve(ReplyEncoder.lengthOf(result.reply()));
+                    frame.release();
+                    exchange.result = result;
+                    scheduleTurn();
+                });
+        Result immediate = exchange.result;
+        if (immediate != null && immediate.closeReason() != null) {
+            dropUnstarted();
+        }
+    }
+
+    /** Sends all replies that are ready in order, with one socket write. */
+    private void sendReady() {
+        List<ByteBuffer> out = new ArrayList<>();
+        String closeReason = null;
+        Result result;
+        while (!started.isEmpty() && (result = started.element().result) != null) {
+            inFlightBytes -= started.remove().length;
+            if (isOpen && closeReason == null) {
+                out.addAll(result.reply());
+                closeReason = result.closeReason();
+            } else {
+                replyMemory.release(ReplyEncoder.lengthOf(result.reply()));
+            }
+        }
+        if (!out.isEmpty()) {
+            send(out);
+        }
+        if (closeReason != null) {
+            shared.log().closed(clientName, closeReason);
+            isOpen = false;
+            dropUnstarted();
+            eventLoop.owner().setTimer(LINGER_MILLIS, done -> socket.close());
+        }
+    }
+
+    private void send(List<ByteBuffer> out) {
+        long bytes = ReplyEncoder.lengthOf(out);
+        if (unsentBytes == 0) {
+            drainedNanos = shared.clock().nanoTime();
+        }
+        unsentBytes += bytes;
+        socket.send(
+                out,
+                () -> {
+                    unsentBytes -= bytes;
+                    replyMemory.release(bytes);
+                    hasFinishedFrame = true;
+                    activeNanos = shared.clock().nanoTime();
+                    drainedNanos = activeNanos;
+                    if (isPaused || !waiting.isEmpty()) {
+                        scheduleTurn();
+                    }
+                });
+    }
+
+    private void applyPressure() {
+        if (reader.isOverflowing()) {
+            shared.counts().refused();
+            abort("too many connections are waiting for memory; raise the heap or memoryBytesMax");
+        }
+        int requests = waiting.size() + started.size();
+        // A paused connection resumes at half of the limits, so that it reads in large steps.
+        int divisor = isPaused ? 2 : 1;
+        boolean isFull =
+                requests > options.inFlightRequestsMax() / divisor
+                        || inFlightBytes > options.inFlightBytesMax() / divisor
+                        || (isUnauthenticated() && requests > 2);
+        boolean pauses = isOpen && (isFull || reader.isBlocked() || unsentBytes > UNSENT_BYTES_MAX);
+        if (pauses != isPaused) {
+            isPaused = pauses;
+            socket.setReading(!pauses);
+        }
+    }
+
+    /** Closes the connection if it has exceeded a time limit. Call it often in a second. */
+    void checkTime() {
+        if (!isOpen) {
+            return;
+        }
+        long now = shared.clock().nanoTime();
+        if (isPaused) {
+            // The client is not to blame for the time in which the node does not read.
+            partialSinceNanos = now;
+        }
+        if (!started.isEmpty() || !waiting.isEmpty() || reader.isBlocked()) {
+            activeNanos = now;
+        }
+        String reason = lateness(now);
+        if (reason != null) {
+            shared.counts().late();
+            abort(reason);
+        } else if (options.idleMillis() > 0
+                && unsentBytes == 0
+                && isOver(activeNanos, options.idleMillis(), now)) {
+            // Kafka clients expect this, and reconnect when they have a request.
+            shared.counts().late();
+            abort();
+        }
+    }
+
+    private @Nullable String lateness(long now) {
+        if (unsentBytes > 0 && isOver(drainedNanos, options.slowReaderMillis(), now)) {
+            return "it did not read a reply within " + options.slowReaderMillis() + " ms";
+        }
+        if (reader.pendingBytes() > 0 && isOver(partialSinceNanos, options.frameMillis(), now)) {
+            return "the rest of a request did not arrive within " + options.frameMillis() + " ms";
+        }
+        if (isUnauthenticated() && isOver(openedNanos, options.frameMillis(), now)) {
+            return "it did not authenticate within " + options.frameMillis() + " ms";
+        }
+        return hasStalled(now) && holdsWantedMemory()
+                ? "it stalled while other clients were waiting for its memory; if it is merely"
+                        + " slow, raise the heap or memoryBytesMax"
+                : null;
+    }
+
+    private boolean hasStalled(long now) {
+        long movedBytes = reader.pendingBytes() + socket.bytesSentOfCurrentWrite();
+        if (hasFinishedFrame
+                || movedBytes - progressBytes >= PROGRESS_BYTES_MIN
+                || !(unsentBytes > 0 || holdsRequestMemory())) {
+            hasFinishedFrame = false;
+            progressBytes = movedBytes;
+            progressNanos = now;
+        }
+        return isOver(progressNanos, STALL_MILLIS, now);
+    }
+
+    /**
+     * Whether only the client can free request memory soon. That includes what it has sent behind a
+     * request that may wait for a long time, such as a Fetch.
+     */
+    private boolean holdsRequestMemory() {
+        return (reader.pendingBytes() > 0 && !isPaused)
+                || (!isProducing
+                        && !waiting.isEmpty()
+                        && inFlightBytes > FrameReader.SMALL_BYTES_MAX);
+    }
+
+    private boolean holdsWantedMemory() {
+        MemoryBudget requests = shared.memory().budget(NodeMemory.Use.REQUESTS);
+        return (unsentBytes > 0 && replyMemory.waiting() > 0)
+                || (holdsRequestMemory() && requests.waiting() > 0);
+    }
+
+    private static boolean isOver(long sinceNanos, long limitMillis, long nowNanos) {
+        return nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(limitMillis);
+    }
+
+    void abort(String reason) {
+        shared.log().closed(clientName, reason);
+        abort();
+    }
+
+    /** Closes the connection at once. Requests that have started run to their end. */
+    void abort() {
+        isOpen = false;
+        dropUnstarted();
+        socket.close();
+    }
+
+    /** A producer with {@code acks=0} may close right after its last request, which still runs. */
+    void onClosed() {
+        isOpen = false;
+        reader.end();
+        scheduleTurn();
+    }
+
+    private void dropUnstarted() {
+        reader.close();
+        for (Frame frame : waiting) {
+            inFlightBytes -= frame.length();
+            frame.release();
+        }
+        waiting.clear();
+    }
+}

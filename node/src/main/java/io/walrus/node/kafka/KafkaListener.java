@@ -1,0 +1,96 @@
+package io.walrus.node.kafka;
+
+import io.vertx.core.Deployable;
+import io.vertx.core.Future;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.KafkaAddress;
+import io.walrus.node.kafka.admin.AdminApis;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.Codecs;
+import io.walrus.node.kafka.api.KafkaApi;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.spi.KafkaFrontEnd;
+import io.walrus.node.spi.KafkaOptions;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the handlers of all APIs, and the verticles that bring requests to them. */
+public final class KafkaListener implements KafkaFrontEnd {
+
+    private static final System.Logger LOG = System.getLogger(KafkaListener.class.getName());
+
+    private final List<KafkaVerticle> verticles = new CopyOnWriteArrayList<>();
+    private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
+    private volatile KafkaVerticle.@Nullable Shared shared;
+
+    /** Fails with a {@link LinkageError} unless Kafka's server classes are present. */
+    public KafkaListener() {
+        Objects.requireNonNull(GroupCoordinatorShard.class);
+    }
+
+    @Override
+    public void prepare() {
+        Objects.requireNonNull(ApiKeys.PRODUCE);
+        Objects.requireNonNull(Errors.NONE);
+        Codecs.advice().ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
+    }
+
+    @Override
+    public void open(Node node, KafkaOptions options, KafkaAddress advertised) {
+        var topics = new KafkaTopics(node.metadata());
+        closers.push(topics::close);
+        var services =
+                new KafkaServices(
+                        node.vertx(),
+                        node.self(),
+                        node.plane(),
+                        node.metadata(),
+                        node.liveNodes(),
+                        node.scheduler(),
+                        node.memory(),
+                        node.gate(),
+                        options,
+                        topics,
+                        new Brokers(node.self().nodeId(), advertised, node.liveNodes()));
+        List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
+        shared =
+                new KafkaVerticle.Shared(
+                        new ApiTable(apis),
+                        options.connections(),
+                        node.memory(),
+                        node.access(),
+                        node.connections(),
+                        node.scheduler(),
+                        new ConnectionLog(node.scheduler()::nanoTime));
+    }
+
+    @Override
+    public Deployable newVerticle(int port, @Nullable ServerSSLOptions tls) {
+        var verticle = new KafkaVerticle(Objects.requireNonNull(shared), port, tls);
+        verticles.add(verticle);
+        return verticle;
+    }
+
+    @Override
+    public Future<Void> secure(ServerSSLOptions changed) {
+        return Future.all(verticles.stream().map(verticle -> verticle.secure(changed)).toList())
+                .mapEmpty();
+    }
+
+    @Override
+    public void close() {
+        Runnable next;
+        while ((next = closers.poll()) != null) {
+            next.run();
+        }
+    }
+}

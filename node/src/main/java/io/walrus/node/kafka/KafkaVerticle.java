@@ -1,0 +1,139 @@
+package io.walrus.node.kafka;
+
+import io.netty.handler.ssl.NotSslRecordException;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.net.NetServer;
+import io.vertx.core.net.NetServerOptions;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.access.AccessRules;
+import io.walrus.node.observe.ConnectionCounts;
+import io.walrus.node.protocol.ProtocolOptions;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Scheduler;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Accepts Kafka clients on one event loop. All instances of a node share one port. */
+final class KafkaVerticle extends VerticleBase {
+
+    /** What all connections of a node have in common. */
+    record Shared(
+            ApiTable apis,
+            ProtocolOptions options,
+            NodeMemory memory,
+            Supplier<AccessRules> access,
+            ConnectionCounts counts,
+            Scheduler clock,
+            ConnectionLog log) {}
+
+    private static final long CHECKS_PER_LIMIT = 4;
+
+    private final Shared shared;
+    private final int port;
+    private final @Nullable ServerSSLOptions tls;
+    private final Set<KafkaConnection> connections = new HashSet<>();
+    private volatile @Nullable NetServer server;
+
+    KafkaVerticle(Shared shared, int port, @Nullable ServerSSLOptions tls) {
+        this.shared = shared;
+        this.port = port;
+        this.tls = tls;
+    }
+
+    @Override
+    public Future<?> start() {
+        vertx.setPeriodic(
+                checkMillis(),
+                tick -> List.copyOf(connections).forEach(KafkaConnection::checkTime));
+        NetServer created = vertx.createNetServer(serverOptions());
+        return created.connectHandler(this::serve)
+                .exceptionHandler(this::onHandshakeFailure)
+                .listen()
+                .onSuccess(listening -> server = listening);
+    }
+
+    Future<?> secure(ServerSSLOptions changed) {
+        NetServer listening = server;
+        return listening == null ? Future.succeededFuture() : listening.updateSSLOptions(changed);
+    }
+
+    @Override
+    public Future<?> stop() {
+        NetServer listening = server;
+        return listening == null ? Future.succeededFuture() : listening.close();
+    }
+
+    private void serve(NetSocket socket) {
+        ConnectionCounts counts = shared.counts();
+        counts.opened();
+        var connection = new KafkaConnection(socket, context, shared);
+        connections.add(connection);
+        socket.exceptionHandler(
+                failure -> {
+                    OutOfMemory.check(failure);
+                    connection.abort();
+                });
+        socket.closeHandler(
+                closed -> {
+                    counts.closed();
+                    connections.remove(connection);
+                    connection.onClosed();
+                });
+        if (counts.open() > shared.options().connectionsMax()) {
+            counts.refused();
+            connection.abort(
+                    "this node has reached its limit of %d connections (option connectionsMax)"
+                            .formatted(shared.options().connectionsMax()));
+        }
+    }
+
+    private void onHandshakeFailure(Throwable failure) {
+        OutOfMemory.check(failure);
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof NotSslRecordException) {
+                shared.log()
+                        .closed(
+                                "a client",
+                                "this port requires TLS, but the client did not use it; set"
+                                        + " security.protocol to SSL, or to SASL_SSL with tokens");
+                return;
+            }
+        }
+        if (failure instanceof SSLException) {
+            shared.log().closed("a client", "the TLS handshake failed: " + failure.getMessage());
+        }
+    }
+
+    private NetServerOptions serverOptions() {
+        var net =
+                new NetServerOptions()
+                        .setHost(shared.options().host())
+                        .setPort(port)
+                        .setTcpNoDelay(true)
+                        .setReuseAddress(true);
+        if (tls != null) {
+            net.setSsl(true)
+                    .setKeyCertOptions(tls.getKeyCertOptions())
+                    .setTrustOptions(tls.getTrustOptions())
+                    .setClientAuth(tls.getClientAuth())
+                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
+        }
+        return net;
+    }
+
+    private long checkMillis() {
+        ProtocolOptions options = shared.options();
+        long shortest = Math.min(options.frameMillis(), options.slowReaderMillis());
+        if (options.idleMillis() > 0) {
+            shortest = Math.min(shortest, options.idleMillis());
+        }
+        return Math.max(1, Math.min(KafkaConnection.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
+    }
+}

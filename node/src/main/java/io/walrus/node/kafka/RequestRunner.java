@@ -1,0 +1,269 @@
+package io.walrus.node.kafka;
+
+import io.vertx.core.Context;
+import io.walrus.node.kafka.api.KafkaApi;
+import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.task.OutOfMemory;
+import java.net.InetSocketAddress;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.network.ClientInformation;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.requests.SaslHandshakeRequest;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the requests of one connection, runs their handlers, and encodes the replies. */
+final class RequestRunner {
+
+    /**
+     * What the connection does for a request.
+     *
+     * @param reply the frame to send, which may be empty
+     * @param closeReason why the connection is closed afterwards, or null if it stays open
+     */
+    record Result(List<ByteBuffer> reply, @Nullable String closeReason) {
+        static Result close(String reason) {
+            return new Result(List.of(), reason);
+        }
+    }
+
+    /**
+     * The client of the connection.
+     *
+     * @param connected may be asked on any thread
+     */
+    record Client(InetSocketAddress address, boolean usesTls, BooleanSupplier connected) {}
+
+    private static final System.Logger LOG = System.getLogger(RequestRunner.class.getName());
+
+    private final ApiTable apis;
+    private final RequestLimits limits;
+    private final Authentication authentication;
+    private final Client client;
+    private final Context eventLoop;
+    private final String connectionId;
+    private final SecurityProtocol security;
+    private final ListenerName listener;
+
+    RequestRunner(
+            ApiTable apis,
+            RequestLimits limits,
+            Authentication authentication,
+            Client client,
+            Context eventLoop) {
+        this.apis = apis;
+        this.limits = limits;
+        this.authentication = authentication;
+        this.client = client;
+        this.eventLoop = eventLoop;
+        this.connectionId = client.address().toString();
+        if (authentication.isPending()) {
+            this.security =
+                    client.usesTls() ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+        } else {
+            this.security = client.usesTls() ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
+        }
+        this.listener = ListenerName.forSecurityProtocol(security);
+    }
+
+    /** Starts a request on the event loop, and reports its result once, on any thread. */
+    void run(Frame frame, Consumer<Result> done) {
+        if (authentication.expectsRawToken()) {
+            done.accept(
+                    authentication
+                            .accept(frame.bytes())
+                            .map(Result::close)
+                            .orElseGet(() -> new Result(List.of(ByteBuffer.allocate(4)), null)));
+            return;
+        }
+        KafkaRequest request;
+        try {
+            request = parse(frame);
+        } catch (InvalidRequestException malformed) {
+            done.accept(Result.close(String.valueOf(malformed.getMessage())));
+            return;
+        }
+        Result ofConnection = answerHere(request);
+        if (ofConnection != null) {
+            done.accept(ofConnection);
+        } else {
+            handle(request)
+                    .whenComplete(
+                            (reply, failure) -> done.accept(resultOf(request, reply, failure)));
+        }
+    }
+
+    private KafkaRequest parse(Frame frame) {
+        ByteBuffer bytes = frame.bytes();
+        short id = bytes.getShort(0);
+        short version = bytes.getShort(2);
+        if (!ApiKeys.hasId(id)) {
+            throw new InvalidRequestException("got the unknown API key " + id);
+        }
+        ApiKeys key = ApiKeys.forId(id);
+        boolean isKnown = key.isVersionSupported(version);
+        if (!isKnown && key != ApiKeys.API_VERSIONS) {
+            throw new InvalidRequestException(unsupported(key, version));
+        }
+        var reader = new BoundedReader(bytes, limits.fieldsMax(id, frame.length()));
+        try {
+            short headerVersion = key.requestHeaderVersion(version);
+            var header = new RequestHeaderData(reader, headerVersion);
+            if (header.clientId() == null) {
+                header.setClientId("");
+            }
+            AbstractRequest body =
+                    isKnown
+                            ? AbstractRequest.parseRequest(key, version, reader).request
+                            : new ApiVersionsRequest(
+                                    new ApiVersionsRequestData(), (short) 0, version);
+            frame.reserveExactly(RequestLimits.memoryOf(frame.length(), reader.fields()));
+            return new KafkaRequest(
+                    contextOf(new RequestHeader(header, headerVersion)),
+                    body,
+                    authentication,
+                    eventLoop,
+                    client.connected());
+        } catch (RuntimeException malformed) {
+            throw new InvalidRequestException(
+                    "cannot parse version %d of a %s request: %s"
+                            .formatted(
+                                    version,
+                                    key.name,
+                                    malformed instanceof BufferUnderflowException
+                                            ? "it ends too early"
+                                            : malformed.getMessage()),
+                    malformed);
+        }
+    }
+
+    private RequestContext contextOf(RequestHeader header) {
+        return new RequestContext(
+                header,
+                connectionId,
+                client.address().getAddress(),
+                Optional.of(client.address().getPort()),
+                authentication.principal(),
+                listener,
+                security,
+                ClientInformation.EMPTY,
+                false);
+    }
+
+    /** Answers what concerns the connection itself; returns null for a handler's request. */
+    private @Nullable Result answerHere(KafkaRequest request) {
+        if (request.body() instanceof ApiVersionsRequest versions) {
+            return send(request, apis.answer(versions), null);
+        }
+        if (request.body() instanceof SaslHandshakeRequest handshake) {
+            var reply = authentication.handshake(handshake.data().mechanism(), request.version());
+            return send(
+                    request,
+                    reply,
+                    reply.errorCode() == Errors.NONE.code()
+                            ? null
+                            : "expected a single SASL handshake with sasl.mechanism=PLAIN");
+        }
+        if (request.body() instanceof SaslAuthenticateRequest authenticate) {
+            var reply = authentication.authenticate(authenticate.data().authBytes());
+            return send(request, reply, reply.errorMessage());
+        }
+        return authentication.refusal().map(Result::close).orElse(null);
+    }
+
+    private CompletionStage<KafkaReply> handle(KafkaRequest request) {
+        ApiKeys key = request.body().apiKey();
+        Optional<KafkaApi> api = apis.find(key, request.version());
+        if (api.isEmpty()) {
+            return CompletableFuture.failedStage(
+                    new UnsupportedVersionException(unsupported(key, request.version())));
+        }
+        try {
+            return api.get().handler().handle(request);
+        } catch (RuntimeException | LinkageError thrown) {
+            return CompletableFuture.failedStage(thrown);
+        }
+    }
+
+    private static Result resultOf(
+            KafkaRequest request, @Nullable KafkaReply reply, @Nullable Throwable failure) {
+        try {
+            if (failure != null) {
+                return errorOf(request, failure);
+            }
+            if (reply instanceof KafkaReply.Message message) {
+                return send(request, message.message(), null);
+            }
+            if (reply instanceof KafkaReply.Serialized serialized) {
+                return new Result(ReplyEncoder.encode(request.context(), serialized.body()), null);
+            }
+            return new Result(
+                    List.of(), reply instanceof KafkaReply.Close close ? close.reason() : null);
+        } catch (RuntimeException | Error thrown) {
+            report(request, thrown);
+            return Result.close("cannot encode the reply to " + request.body().apiKey().name);
+        }
+    }
+
+    /** A Produce with {@code acks=0} has no error reply, so its client learns by the close. */
+    private static Result errorOf(KafkaRequest request, Throwable failure) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null
+                        ? failure.getCause()
+                        : failure;
+        if (!(cause instanceof ApiException)) {
+            report(request, cause);
+        }
+        try {
+            AbstractResponse error = request.body().getErrorResponse(cause);
+            if (error != null) {
+                return send(request, error.data(), null);
+            }
+        } catch (RuntimeException unanswerable) {
+            // Kafka builds error replies from the request's fields, and trusts them to be valid.
+            cause.addSuppressed(unanswerable);
+        }
+        return Result.close(request.body().apiKey().name + " failed: " + cause.getMessage());
+    }
+
+    private static Result send(
+            KafkaRequest request, ApiMessage reply, @Nullable String closeReason) {
+        return new Result(ReplyEncoder.encode(request.context(), reply), closeReason);
+    }
+
+    private static void report(KafkaRequest request, Throwable thrown) {
+        OutOfMemory.check(thrown);
+        LOG.log(
+                System.Logger.Level.ERROR,
+                "a Kafka " + request.body().apiKey().name + " request failed unexpectedly",
+                thrown);
+    }
+
+    private static String unsupported(ApiKeys key, short version) {
+        return "Walrus does not support version %d of Kafka's %s request"
+                .formatted(version, key.name);
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Serves Kafka's wire protocol in front of the node's routing and storage. A request passes from
+ * the socket through {@code FrameReader}, {@code KafkaConnection} and {@code RequestRunner} to the
+ * handler of its API, which is in one of the subpackages. Only this package and its subpackages use
+ * Kafka's classes, and the build relocates them together.
+ *
+ * <p>This package is internal.
+ */
+package io.walrus.node.kafka;
