@@ -1,18 +1,23 @@
 package io.walrus.node.append;
 
+import io.walrus.node.storage.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
 
 /** Whether an append that has a leader may be sent to it now. */
 sealed interface Admission {
 
-    Admission GRANTED = new Granted();
+    Admission GRANTED = new Granted(ProducerHistory.NONE);
 
     static Admission refused(ErrorCode code, String why) {
         return new Refused(new AppendResult.Failed(code, why));
     }
 
-    /** The append may be sent. */
-    record Granted() implements Admission {}
+    /**
+     * The append may be sent.
+     *
+     * @param earlier what this node's writer must know about the topic's earlier segments
+     */
+    record Granted(ProducerHistory earlier) implements Admission {}
 
     /**
      * The append waits in its queue, and so do all later ones.

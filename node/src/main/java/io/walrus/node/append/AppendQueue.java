@@ -9,6 +9,7 @@ import io.walrus.node.storage.AppendOutcome.Refused;
 import io.walrus.node.storage.AppendOutcome.Unknown;
 import io.walrus.node.storage.AppendPipeline;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -50,6 +51,7 @@ final class AppendQueue {
         Runnable appendLocally(
                 StoredSegment segment,
                 AppendRequest request,
+                ProducerHistory earlier,
                 AppendPipeline pipeline,
                 Consumer<AppendOutcome> whenDone);
 
@@ -188,6 +190,7 @@ final class AppendQueue {
             return routing.appendLocally(
                     local.segment(),
                     append.request(),
+                    ((Admission.Granted) admission).earlier(),
                     pipeline,
                     outcome -> settle(append, outcome));
         }
@@ -267,6 +270,8 @@ final class AppendQueue {
             retryRest(append.without(appended.count()));
         } else if (outcome instanceof NotHere) {
             retryRest(append);
+        } else if (outcome instanceof AppendOutcome.OutOfOrder gap) {
+            outOfOrder(append, gap.why());
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             append.fail(new AppendResult.Failed(code, refused.why()));
@@ -280,6 +285,10 @@ final class AppendQueue {
     private void settle(PendingAppend append, Route.Remote leader, ForwardedAppend answer) {
         PendingAppend rest = append;
         for (ForwardedAppend.Part part : answer.parts()) {
+            if (part.reply() instanceof Reply.Err err && err.code() == ErrorCode.OUT_OF_ORDER) {
+                outOfOrder(rest, err.message());
+                return;
+            }
             if (part.reply() instanceof Reply.Place) {
                 noteStored(append);
             }
@@ -287,6 +296,24 @@ final class AppendQueue {
             rest = rest.without(part.count());
         }
         retryRest(rest);
+    }
+
+    /**
+     * A gap is final unless the missing batch is still in this queue. A client that names a segment
+     * gets the same answer as for plain entries, and starts again.
+     */
+    private void outOfOrder(PendingAppend append, String why) {
+        AppendRequest request = append.request();
+        if (request.isForwarded() || request.segment() == 0 && !isAnyWaitingBefore(append)) {
+            append.fail(new AppendResult.Failed(ErrorCode.OUT_OF_ORDER, why));
+            retryRest(append.without(append.count()));
+        } else {
+            retryRest(append);
+        }
+    }
+
+    private synchronized boolean isAnyWaitingBefore(PendingAppend append) {
+        return waiting.lowerKey(append.number()) != null;
     }
 
     static ForwardedAppend nothingDone(AppendRequest request, String why) {

@@ -13,6 +13,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.AppendPipeline;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
@@ -36,6 +37,7 @@ public final class AppendRouter {
     private final SegmentStore store;
     private final PeerLinks peers;
     private final RecordsLevel level;
+    private final ProducerHandovers handovers;
     private final AppendQueues fromClients;
     private final AppendQueues fromNodes;
     private final AppendQueues forOneSegment;
@@ -52,6 +54,9 @@ public final class AppendRouter {
         this.store = store;
         this.peers = peers;
         this.level = new RecordsLevel(metadata, clockNanos, this::flush);
+        this.handovers =
+                new ProducerHandovers(
+                        self.nodeId(), metadata, store, peers, level, clockNanos, this::flush);
         this.fromClients = new AppendQueues(TopicRouting::new, clockNanos);
         this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos);
         this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos);
@@ -106,14 +111,16 @@ public final class AppendRouter {
         all.forEach(queues -> queues.flush(topic));
     }
 
-    /** Refuses what has waited for a leader past its deadline. */
+    /** Refuses what has waited past its deadline, and retries failed work. Called periodically. */
     public void expire() {
         all.forEach(AppendQueues::expire);
+        handovers.retryUnread();
     }
 
     /** Removes the queues of topics that are gone. */
     public void forgetDeleted(ClusterMetadata view) {
         all.forEach(queues -> queues.forgetUnless(topic -> view.topic(topic).isPresent()));
+        handovers.forgetClosed();
     }
 
     /** The route of one topic, by the metadata that this node sees now. */
@@ -145,16 +152,22 @@ public final class AppendRouter {
 
         @Override
         public Admission admit(AppendRequest request, Route route) {
-            return request.isRecords() ? admitRecords(request) : Admission.GRANTED;
+            Admission admission = request.isRecords() ? admitRecords(request) : Admission.GRANTED;
+            return admission instanceof Admission.Granted
+                            && !request.first().isNone()
+                            && route instanceof Route.Local local
+                    ? handovers.admit(local.segment(), request)
+                    : admission;
         }
 
         @Override
         public Runnable appendLocally(
                 StoredSegment segment,
                 AppendRequest request,
+                ProducerHistory earlier,
                 AppendPipeline pipeline,
                 Consumer<AppendOutcome> whenDone) {
-            return store.append(segment, request, pipeline, whenDone);
+            return store.append(segment, request, earlier, pipeline, whenDone);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.walrus.node.replica;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
@@ -21,6 +22,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -253,7 +255,25 @@ public final class ReplicaRequests {
     /** Answers PRODS from this node's copy of a sealed segment. */
     public void producers(
             TopicMetadata topic, RecordCommand.Producers request, Consumer<Reply> answer) {
-        answer.accept(new Reply.Err(ErrorCode.UNSUPPORTED, "this server does not support PRODS"));
+        answer(
+                answer,
+                ifSegment(
+                        topic,
+                        request.segment(),
+                        known ->
+                                known.state() == SegmentState.SEALED
+                                        && known.isAt(self.nodeId(), self.storeId()),
+                        this::producers));
+    }
+
+    private CompletionStage<Reply> producers(StoredSegment held) {
+        OptionalLong count = known(held).map(SegmentMetadata::count).orElse(OptionalLong.empty());
+        return count.isEmpty()
+                ? CompletableFuture.failedStage(
+                        new RefusedException(ErrorCode.NO_LEADER, held + " was removed"))
+                : store.producers()
+                        .of(held, count.getAsLong())
+                        .thenApply(bytes -> new Reply.OkPayload(Buffer.buffer(bytes)));
     }
 
     private boolean isOpenReplica(SegmentMetadata known, long epoch) {

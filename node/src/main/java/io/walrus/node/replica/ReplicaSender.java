@@ -98,19 +98,20 @@ final class ReplicaSender {
 
     /** The leader has written these; called in order. */
     void written(long offset, List<Buffer> entries, long bytes) {
+        long to = offset + TimedEntry.count(entries);
         synchronized (this) {
             if (confirmed == end) {
                 progressNanos = scheduler.nanoTime();
                 caughtUpNanos = progressNanos;
                 targetNanos = progressNanos;
-                targetEnd = offset + entries.size();
+                targetEnd = to;
             }
-            end = offset + entries.size();
+            end = to;
             if (isClosed) {
                 return;
             }
             if (!isBehind && inFlightBytes <= inFlightBytesMax()) {
-                send(offset, entries, bytes);
+                send(offset, to, entries, bytes);
                 return;
             }
             isBehind = true;
@@ -123,10 +124,9 @@ final class ReplicaSender {
     }
 
     /** Under the lock, which keeps the order. */
-    private void send(long offset, List<Buffer> entries, long bytes) {
+    private void send(long offset, long to, List<Buffer> entries, long bytes) {
         int now = attempt;
-        next = offset + entries.size();
-        long to = next;
+        next = to;
         inFlightBytes += bytes;
         budget.reserve(bytes);
         line.send(offset, entries).onComplete(result -> answered(now, offset, to, bytes, result));
@@ -231,7 +231,11 @@ final class ReplicaSender {
                 return;
             }
             if (from == next) {
-                send(from, entries, entries.stream().mapToLong(Buffer::length).sum());
+                send(
+                        from,
+                        from + TimedEntry.count(entries),
+                        entries,
+                        entries.stream().mapToLong(Buffer::length).sum());
             }
         }
         catchUp();

@@ -17,10 +17,8 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,12 +92,9 @@ final class ReplicaSet implements ReplicaFeed {
 
     @Override
     public void written(long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        long timestamp = appendedAt.toEpochMilli();
-        var copies = new ArrayList<Buffer>(entries.size());
+        List<Buffer> copies = TimedEntry.writeAll(appendedAt.toEpochMilli(), entries);
         long bytes = 0;
-        for (ByteBuffer entry : entries) {
-            Buffer copy = TimedEntry.write(timestamp, entry);
-            copies.add(copy);
+        for (Buffer copy : copies) {
             bytes += copy.length();
         }
         for (ReplicaSender sender : senders.values()) {
@@ -210,11 +205,7 @@ final class ReplicaSet implements ReplicaFeed {
 
         @Override
         public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
-            return log.raw(segment, offset, bytesMax).thenApply(ReplicaSet::buffers);
+            return log.raw(segment, offset, bytesMax).thenApply(TimedEntry::writeAll);
         }
-    }
-
-    private static List<Buffer> buffers(List<Entry> entries) {
-        return entries.stream().map(TimedEntry::write).toList();
     }
 }

@@ -34,6 +34,9 @@ public sealed interface AppendOutcome {
      */
     record NotHere(SegmentId segment, String why) implements AppendOutcome {}
 
+    /** Nothing was written, because the records do not continue their producer's sequence. */
+    record OutOfOrder(String why) implements AppendOutcome {}
+
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.
      */

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * The header that the log stores in front of each payload, with the producer and number of the
@@ -34,10 +35,14 @@ final class EntryHeader {
     private EntryHeader() {}
 
     static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark) {
-        return wrap(payload, mark, false);
+        return wrap(payload, mark, 0, false);
     }
 
-    static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark, boolean isRecord) {
+    /**
+     * @param ahead how many entries of the same append come before this one; the first has {@code
+     *     mark}
+     */
+    static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark, int ahead, boolean isRecord) {
         int form = isRecord ? RECORD : PLAIN;
         int head = mark.isNone() ? KIND_BYTES : BYTES_MAX;
         ByteBuffer wrapped = withRoom(payload, head);
@@ -47,7 +52,7 @@ final class EntryHeader {
         } else {
             wrapped.put(at, (byte) (form | NUMBERED))
                     .putLong(at + KIND_BYTES, mark.producer())
-                    .putLong(at + KIND_BYTES + Long.BYTES, mark.sequence());
+                    .putLong(at + KIND_BYTES + Long.BYTES, mark.sequence() + ahead);
         }
         return wrapped;
     }
@@ -78,11 +83,20 @@ final class EntryHeader {
     }
 
     static ProducerSequence markOf(Entry stored) {
-        ByteBuffer bytes = stored.payload();
-        return (kind(stored.offset(), bytes) & NUMBERED) == 0
+        return markOf(stored.offset(), stored.payload());
+    }
+
+    static ProducerSequence markOf(long offset, ByteBuffer stored) {
+        int at = stored.position() + KIND_BYTES;
+        return (kind(offset, stored) & NUMBERED) == 0
                 ? ProducerSequence.NONE
-                : new ProducerSequence(
-                        bytes.getLong(KIND_BYTES), bytes.getLong(KIND_BYTES + Long.BYTES));
+                : new ProducerSequence(bigEndian(stored, at), bigEndian(stored, at + Long.BYTES));
+    }
+
+    /** The log's own buffers, which a visitor sees, may be little-endian. */
+    private static long bigEndian(ByteBuffer bytes, int at) {
+        long value = bytes.getLong(at);
+        return bytes.order() == ByteOrder.BIG_ENDIAN ? value : Long.reverseBytes(value);
     }
 
     /** Whether these bytes begin with a header that this version knows. */

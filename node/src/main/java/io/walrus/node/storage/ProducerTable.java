@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -13,7 +14,8 @@ import java.util.OptionalLong;
  *
  * <p>A producer's entries come into a segment without a gap: after one that was refused, those
  * behind it are refused too, until it is sent again. Of each producer the last {@value
- * #SEQUENCES_MAX} are known.
+ * #SEQUENCES_MAX} are known, and at least the last five batches. A {@link ProducerHistory} adds
+ * what the topic's earlier segments have.
  *
  * <p>Any thread; the lock is held for a look-up.
  */
@@ -27,12 +29,17 @@ final class ProducerTable {
 
     private static final long NOT_YET = -1;
 
+    /** Kafka's sequence numbers wrap from 2^31 - 1 to 0. */
+    private static final long WRAP = 1L << 31;
+
     /** What the table says of entries that come. */
     enum Look {
         /** They are the next ones. */
         NEXT,
         /** The first one is here, or under way. */
         KNOWN,
+        /** The first one is in an earlier segment. */
+        EARLIER,
         /** One before them is missing. */
         GAP,
         /** A later one was taken, this one was not. */
@@ -88,25 +95,90 @@ final class ProducerTable {
         return lines.size() >= PRODUCERS_MAX;
     }
 
-    /**
-     * Whether entries are to be written: they have no numbers, or are their producer's next ones.
-     */
-    boolean isNext(ProducerSequence first) {
-        return first.isNone() || look(first) == Look.NEXT;
+    /** Whether an append is to be written: it has no numbers, or is its producer's next one. */
+    boolean isNext(QueuedAppend append) {
+        return append.request.first().isNone() || look(append) == Look.NEXT;
     }
 
-    synchronized Look look(ProducerSequence first) {
+    synchronized Look look(QueuedAppend append) {
+        return look(firstOf(append), append.earlier, append.request.isRecords());
+    }
+
+    /**
+     * The number of an append's first entry as the log stores it. Stored numbers never wrap, so a
+     * record's number below 2^31 stands for the nearest one with the same low 31 bits.
+     */
+    ProducerSequence firstOf(QueuedAppend append) {
+        ProducerSequence first = append.request.first();
+        if (first.isNone() || !append.request.isRecords() || first.sequence() >= WRAP) {
+            return first;
+        }
+        long wraps =
+                (nextOf(first.producer(), append.earlier) - first.sequence() + WRAP / 2) / WRAP;
+        return wraps <= 0
+                ? first
+                : new ProducerSequence(first.producer(), first.sequence() + wraps * WRAP);
+    }
+
+    private synchronized long nextOf(long producer, ProducerHistory earlier) {
+        Line line = lines.get(producer);
+        if (line != null && !line.runs.isEmpty()) {
+            return line.next;
+        }
+        ProducerHistory.Producer past = earlier.of(producer);
+        return past == null ? 0 : past.next();
+    }
+
+    /** Looks at this segment alone. */
+    Look look(ProducerSequence first) {
+        return look(first, ProducerHistory.NONE, false);
+    }
+
+    /**
+     * @param isStrict whether a producer must start at 0 and continue without a gap from segment to
+     *     segment; otherwise, it may start each segment at any number that it has not used
+     */
+    private synchronized Look look(
+            ProducerSequence first, ProducerHistory earlier, boolean isStrict) {
+        long sequence = first.sequence();
         Line line = lines.get(first.producer());
-        if (line == null || first.sequence() == line.next) {
-            return Look.NEXT;
+        if (line != null && sequence < line.next && line.holding(sequence) != null) {
+            return Look.KNOWN;
         }
-        if (first.sequence() > line.next) {
-            return Look.GAP;
+        ProducerHistory.Producer past = earlier.of(first.producer());
+        if (past != null && past.holding(sequence) != null) {
+            return Look.EARLIER;
         }
-        if (first.sequence() < line.forgottenEnd) {
+        if (line != null && sequence < line.forgottenEnd
+                || past != null && sequence < past.forgottenEnd()) {
             return Look.FORGOTTEN;
         }
-        return line.holding(first.sequence()) != null ? Look.KNOWN : Look.OVERTAKEN;
+        if (isStrict && (line == null || line.runs.isEmpty())) {
+            long expected = past == null ? 0 : past.next();
+            boolean maySkip =
+                    earlier.mayLackEntriesOf(first.producer())
+                            && (line == null || sequence <= line.next);
+            return maySkip && sequence > expected ? Look.NEXT : compare(sequence, expected);
+        }
+        return line == null ? Look.NEXT : compare(sequence, line.next);
+    }
+
+    private static Look compare(long sequence, long expected) {
+        if (sequence == expected) {
+            return Look.NEXT;
+        }
+        return sequence > expected ? Look.GAP : Look.OVERTAKEN;
+    }
+
+    /** Explains why an append is not its producer's next one. */
+    String outOfOrder(QueuedAppend append) {
+        ProducerSequence first = append.request.first();
+        long next = nextOf(first.producer(), append.earlier);
+        return "expected sequence number %d from producer %d, got %d; nothing was stored, send its batches in order"
+                .formatted(
+                        first.sequence() < WRAP ? next % WRAP : next,
+                        first.producer(),
+                        first.sequence());
     }
 
     /** Entries that are next are being written from now on. */
@@ -116,7 +188,9 @@ final class ProducerTable {
         var run = new Run(first.sequence(), count);
         line.runs.addLast(run);
         line.next = run.end();
-        while (line.next - line.runs.peekFirst().sequence > SEQUENCES_MAX && line.runs.size() > 1) {
+        // One run more than a producer needs, because the log may still refuse the last one.
+        while (line.next - line.runs.peekFirst().sequence > SEQUENCES_MAX
+                && line.runs.size() > ProducerHistory.RUNS_MIN + 1) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
         return run;
@@ -143,6 +217,13 @@ final class ProducerTable {
         line.runs.remove(run);
         line.undoneStart = Math.min(line.undoneStart, run.sequence);
         line.next = line.runs.isEmpty() ? line.undoneStart : line.runs.peekLast().end();
+    }
+
+    /** Notes a refused append, unless it repeats one that an earlier segment has. */
+    void refused(QueuedAppend append) {
+        if (!append.request.first().isNone() && look(append) == Look.NEXT) {
+            refused(firstOf(append));
+        }
     }
 
     /** Entries came and were refused: nothing behind them is taken before they come again. */
@@ -178,9 +259,33 @@ final class ProducerTable {
                     Optional.of(offsetOf(mark))
                             .filter(offset -> offset != NOT_YET)
                             .map(OptionalLong::of);
-            case FORGOTTEN -> Optional.empty();
+            case FORGOTTEN, EARLIER -> Optional.empty();
             case NEXT, GAP, OVERTAKEN -> Optional.of(OptionalLong.empty());
         };
+    }
+
+    /** What the segment has, once its writer has stopped; empty if that is not known for sure. */
+    synchronized Optional<ProducerHistory> history(int segment) {
+        var producers = new HashMap<Long, ProducerHistory.Producer>();
+        for (Map.Entry<Long, Line> one : lines.entrySet()) {
+            Line line = one.getValue();
+            if (line.runs.stream().anyMatch(run -> run.offset == NOT_YET)
+                    || line.forgottenEnd > 0 && line.runs.size() < ProducerHistory.RUNS_MIN) {
+                return Optional.empty();
+            }
+            List<ProducerHistory.Run> runs =
+                    line.runs.stream()
+                            .map(
+                                    run ->
+                                            new ProducerHistory.Run(
+                                                    run.sequence, run.count, segment, run.offset))
+                            .toList();
+            if (!runs.isEmpty()) {
+                producers.put(
+                        one.getKey(), new ProducerHistory.Producer(0, line.forgottenEnd, runs));
+            }
+        }
+        return Optional.of(new ProducerHistory(producers, false, 0, List.of()));
     }
 
     /** Where a known entry is; negative while that is not settled. */

@@ -11,6 +11,9 @@ final class QueuedAppend {
     final AppendRequest request;
     final AppendPipeline pipeline;
 
+    /** What the topic's earlier segments have of its producers. */
+    final ProducerHistory earlier;
+
     /** The sum of the payloads' lengths. */
     final long bytes;
 
@@ -21,6 +24,7 @@ final class QueuedAppend {
 
     QueuedAppend(
             AppendRequest request,
+            ProducerHistory earlier,
             AppendPipeline pipeline,
             Consumer<AppendOutcome> whenDone,
             StorageObserver observer,
@@ -28,6 +32,7 @@ final class QueuedAppend {
         this.clock = clock;
         this.queuedNanos = clock.nanoTime();
         this.request = request;
+        this.earlier = earlier;
         this.pipeline = pipeline;
         this.bytes = bytesOf(request.payloads());
         this.whenDone = whenDone;

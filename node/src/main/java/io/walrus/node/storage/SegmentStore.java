@@ -73,6 +73,7 @@ public final class SegmentStore {
     private EntryFinder finder;
     private ReplicaStore replicas;
     private SegmentSizes sizes;
+    private SealedProducers producers;
 
     /**
      * @param gate asked at each write and before each ack
@@ -146,6 +147,7 @@ public final class SegmentStore {
                 new ReplicaStore(
                         wal, workers, this::cursorLog, segment -> whenDamaged.accept(segment));
         this.sizes = new SegmentSizes(wal, replicas);
+        this.producers = new SealedProducers(wal, replicas, workers);
     }
 
     private LongConsumer writtenBytes(Executor workers) {
@@ -170,6 +172,11 @@ public final class SegmentStore {
     /** The segments that other nodes lead. */
     public ReplicaStore replicas() {
         return replicas;
+    }
+
+    /** The producers of the sealed segments on this node. */
+    public SealedProducers producers() {
+        return producers;
     }
 
     /** What opening the engine found and cut. */
@@ -328,9 +335,20 @@ public final class SegmentStore {
             AppendRequest request,
             AppendPipeline pipeline,
             Consumer<AppendOutcome> whenDone) {
+        return append(segment, request, ProducerHistory.NONE, pipeline, whenDone);
+    }
+
+    /** Queues entries like the method above, unless an earlier segment already has them. */
+    public Runnable append(
+            StoredSegment segment,
+            AppendRequest request,
+            ProducerHistory earlier,
+            AppendPipeline pipeline,
+            Consumer<AppendOutcome> whenDone) {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
-            return writer.offer(new QueuedAppend(request, pipeline, whenDone, observer, scheduler));
+            return writer.offer(
+                    new QueuedAppend(request, earlier, pipeline, whenDone, observer, scheduler));
         }
         pipeline.abort();
         return () ->
@@ -357,6 +375,7 @@ public final class SegmentStore {
                                     long count = wal.seal(stream);
                                     if (writer != null) {
                                         finder.remember(stream, writer.producers());
+                                        producers.remember(segment, count, writer.producers());
                                     }
                                     writers.remove(segment);
                                     return count;

@@ -1,6 +1,7 @@
 package io.walrus.node.storage;
 
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
@@ -131,7 +132,7 @@ final class SegmentWriter {
      * The coordinator of Kafka groups rolls over its own segments, since each rollover moves it.
      */
     private static long exemptWritesOf(String topic) {
-        if (topic.equals("__consumer_offsets") || topic.startsWith("__consumer_offsets@")) {
+        if (OffsetsTopic.isOne(topic)) {
             return Long.MAX_VALUE;
         }
         return GroupTopic.isOne(topic) ? 2 : 0;
@@ -248,7 +249,7 @@ final class SegmentWriter {
                     refuse(next, "the segment is closed for writing");
                 } else if (next.pipeline.isAborted() || !mayWrite()) {
                     refuse(next, "this node does not hold the lease");
-                } else if (producers.isNext(next.request.first())) {
+                } else if (producers.isNext(next)) {
                     isDone = write(mayWait ? gather(next) : alone(next), mayWait);
                 } else {
                     answerNumbered(next);
@@ -313,35 +314,52 @@ final class SegmentWriter {
 
     /** Entries that are not written, because they are here already or not the next ones. */
     private void answerNumbered(QueuedAppend append) {
-        ProducerTable.Look look = producers.look(append.request.first());
-        report(
-                append,
+        ProducerSequence first = producers.firstOf(append);
+        ProducerTable.Look look = producers.look(append);
+        if (look == ProducerTable.Look.KNOWN) {
+            report(append, () -> known(append, first));
+            return;
+        }
+        AppendOutcome outcome =
                 switch (look) {
-                    case KNOWN -> () -> known(append);
+                    case EARLIER -> knownEarlier(append, first);
                     case FORGOTTEN ->
-                            () ->
-                                    new Unknown(
-                                            "%s has later entries from this producer and remembers only the last %d; try again when it is sealed"
-                                                    .formatted(
-                                                            segment, ProducerTable.SEQUENCES_MAX));
+                            new Unknown(
+                                    "%s has later entries from this producer and no longer remembers whether it has these; look for them with FIND once their segment is sealed"
+                                            .formatted(segment.topic()));
                     default ->
-                            () ->
-                                    new NotHere(
+                            append.request.isRecords()
+                                    ? new AppendOutcome.OutOfOrder(producers.outOfOrder(append))
+                                    : new NotHere(
                                             segment.id(),
                                             "the sequence number is not the next one for this producer");
-                });
+                };
+        report(append, () -> outcome);
+    }
+
+    private AppendOutcome knownEarlier(QueuedAppend append, ProducerSequence first) {
+        ProducerHistory.Run run = append.earlier.of(first.producer()).holding(first.sequence());
+        return repeated(
+                append,
+                segment.topic().segment(run.segment()),
+                run.offset() + first.sequence() - run.sequence(),
+                (int) Math.min(run.end() - first.sequence(), append.request.count()));
     }
 
     /**
      * The outcome of the first try, which is known by now, for those entries that follow each other
      * in the log.
      */
-    private AppendOutcome known(QueuedAppend append) {
-        long offset = producers.offsetOf(append.request.first());
+    private AppendOutcome known(QueuedAppend append, ProducerSequence first) {
+        long offset = producers.offsetOf(first);
         if (offset < 0 || !mayWrite()) {
             return new Unknown("the outcome of the first attempt is unknown");
         }
-        int count = producers.inARow(append.request.first(), append.request.count());
+        return repeated(append, segment, offset, producers.inARow(first, append.request.count()));
+    }
+
+    private static AppendOutcome repeated(
+            QueuedAppend append, StoredSegment segment, long offset, int count) {
         if (append.request.isAtomic() && count < append.request.count()) {
             return new Unknown(
                     "%s already has the first %d of these %d entries; send the remaining ones separately"
@@ -356,9 +374,7 @@ final class SegmentWriter {
      */
     private void refuse(QueuedAppend append, String why) {
         append.pipeline.abort();
-        if (!append.request.first().isNone()) {
-            producers.refused(append.request.first());
-        }
+        producers.refused(append);
         report(append, () -> new NotHere(segment.id(), why));
     }
 
@@ -477,6 +493,10 @@ final class SegmentWriter {
             nextOffset += entries.size();
             return lastWrite;
         } catch (RuntimeException | Error refused) {
+            if (StorageFailures.outcomeOf(refused) instanceof AppendOutcome.Refused) {
+                // At once, or the producer's next batch would be written after a gap.
+                write.undo();
+            }
             return CompletableFuture.failedFuture(refused);
         }
     }

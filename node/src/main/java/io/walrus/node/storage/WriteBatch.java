@@ -28,6 +28,9 @@ final class WriteBatch {
     /** Of each request, null where its entries are not numbered. */
     private final List<ProducerTable.Run> runs = new ArrayList<>();
 
+    /** Of each request, the number of its first entry as the log stores it. */
+    private final List<ProducerSequence> firsts = new ArrayList<>();
+
     private int size;
     private long bytes;
 
@@ -53,7 +56,7 @@ final class WriteBatch {
     boolean takes(QueuedAppend next) {
         return size < capacity
                 && !next.pipeline.isAborted()
-                && producers.isNext(next.request.first())
+                && producers.isNext(next)
                 && !(next.request.isAtomic() && size + next.request.count() > capacity)
                 && size + next.request.count() <= ENTRIES_MAX
                 && bytes + next.bytes <= BYTES_MAX;
@@ -61,8 +64,9 @@ final class WriteBatch {
 
     void add(QueuedAppend append) {
         int count = Math.min(capacity - size, append.request.count());
-        ProducerSequence mark = append.request.first();
+        ProducerSequence mark = producers.firstOf(append);
         appends.add(append);
+        firsts.add(mark);
         runs.add(mark.isNone() ? null : producers.begin(mark, count));
         size += count;
         bytes += append.bytes;
@@ -71,14 +75,12 @@ final class WriteBatch {
     /** The entries as the log keeps them. */
     List<ByteBuffer> entries() {
         var all = new ArrayList<ByteBuffer>(size);
-        for (QueuedAppend append : appends) {
-            int count = Math.min(capacity - all.size(), append.request.count());
+        for (int at = 0; at < appends.size(); at++) {
+            AppendRequest request = appends.get(at).request;
+            ProducerSequence first = firsts.get(at);
+            int count = Math.min(capacity - all.size(), request.count());
             for (int i = 0; i < count; i++) {
-                all.add(
-                        EntryHeader.wrap(
-                                append.request.payloads().get(i),
-                                append.request.first().plus(i),
-                                append.request.isRecords()));
+                all.add(EntryHeader.wrap(request.payloads().get(i), first, i, request.isRecords()));
             }
         }
         return all;
@@ -95,11 +97,11 @@ final class WriteBatch {
         }
     }
 
-    /** Nothing of it was written; all of it may come again. */
+    /** Nothing of it was written; all of it may be sent again. Idempotent. */
     void undo() {
         for (int i = 0; i < runs.size(); i++) {
             if (runs.get(i) != null) {
-                producers.undo(appends.get(i).request.first(), runs.get(i));
+                producers.undo(firsts.get(i), runs.set(i, null));
             }
         }
     }

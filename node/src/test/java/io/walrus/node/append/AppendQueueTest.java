@@ -7,6 +7,7 @@ import io.walrus.node.peer.ForwardedAppend;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.AppendPipeline;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -239,6 +240,7 @@ class AppendQueueTest {
         public Runnable appendLocally(
                 StoredSegment segment,
                 AppendRequest request,
+                ProducerHistory earlier,
                 AppendPipeline pipeline,
                 Consumer<AppendOutcome> whenDone) {
             pipelines.add(pipeline);

@@ -1,0 +1,198 @@
+package io.walrus.node.append;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.ProducerHistory;
+import io.walrus.node.storage.ProducerHistoryFormat;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Admits numbered appends to the segments that this node leads, each once its {@link
+ * ProducerHandover} allows it. Thread-safe; nothing blocks.
+ */
+final class ProducerHandovers implements ProducerHandover.Node {
+
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final int self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final PeerLinks peers;
+    private final RecordsLevel level;
+    private final LongSupplier clockNanos;
+    private final Consumer<String> flush;
+    private final Map<String, ProducerHandover> byTopic = new ConcurrentHashMap<>();
+    private final Set<String> incomplete = ConcurrentHashMap.newKeySet();
+    private volatile long retriedNanos;
+
+    /**
+     * @param flush retries the waiting appends of a topic
+     */
+    ProducerHandovers(
+            int self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            RecordsLevel level,
+            LongSupplier clockNanos,
+            Consumer<String> flush) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.peers = peers;
+        this.level = level;
+        this.clockNanos = clockNanos;
+        this.flush = flush;
+        this.retriedNanos = clockNanos.getAsLong();
+    }
+
+    /**
+     * Ordinary traffic must not end the chance to downgrade, so plain entries raise the feature
+     * level only when their producer continues from one segment to the next, which the Java
+     * client's never do. A client that names a segment resolves lost replies with FIND, so its
+     * appends need not fail while an earlier segment is unread.
+     */
+    Admission admit(StoredSegment segment, AppendRequest request) {
+        if (segment.number() == 1) {
+            return Admission.GRANTED;
+        }
+        ProducerHandover handover = handoverOf(segment);
+        Admission admission =
+                handover.admit(
+                        request.isRecords() && (request.segment() == 0 || request.isForwarded()));
+        if (!handover.usesCheckpoints()
+                && admission instanceof Admission.Granted granted
+                && granted.earlier().knows(request.first().producer())
+                && level.admit() instanceof Admission.Later later) {
+            return later;
+        }
+        return admission;
+    }
+
+    private ProducerHandover handoverOf(StoredSegment segment) {
+        boolean usesCheckpoints = level.isReached();
+        ProducerHandover known = byTopic.get(segment.topic().name());
+        if (known != null
+                && known.segment().equals(segment)
+                && known.usesCheckpoints() == usesCheckpoints) {
+            return known;
+        }
+        // If two threads get here, the appends that waited for the replaced one are retried.
+        var started = new ProducerHandover(segment, usesCheckpoints, metadata, this);
+        byTopic.put(segment.topic().name(), started);
+        return started;
+    }
+
+    /** Tries again to read the segments that could not be read. Called periodically. */
+    void retryUnread() {
+        if (incomplete.isEmpty() || nowNanos() - retriedNanos < RETRY_NANOS) {
+            return;
+        }
+        retriedNanos = nowNanos();
+        for (String topic : List.copyOf(incomplete)) {
+            incomplete.remove(topic);
+            ProducerHandover handover = byTopic.get(topic);
+            if (handover != null && handover.isIncomplete()) {
+                incomplete.add(topic);
+                handover.proceed();
+            }
+        }
+    }
+
+    /** Forgets the handovers of segments that are no longer open. */
+    void forgetClosed() {
+        byTopic.values().removeIf(handover -> handover.topicIn(metadata.view()).isEmpty());
+    }
+
+    @Override
+    public void ready(ProducerHandover handover) {
+        String topic = handover.segment().topic().name();
+        if (handover.isIncomplete()) {
+            incomplete.add(topic);
+        }
+        flush.accept(topic);
+    }
+
+    /** The former leader comes first, because it can answer without reading the segment. */
+    @Override
+    public CompletionStage<ProducerHistory> producersOf(
+            StoredSegment segment, SegmentMetadata known) {
+        List<Integer> holders =
+                known.holders(metadata.view()).stream()
+                        .sorted(
+                                Comparator.<Integer, Boolean>comparing(
+                                                node -> node != known.leaderNode())
+                                        .thenComparing(node -> node != self))
+                        .toList();
+        CompletionStage<ProducerHistory> found =
+                CompletableFuture.failedStage(unanswered(segment, "no member has it"));
+        for (int holder : holders) {
+            found =
+                    found.exceptionallyCompose(
+                            failure ->
+                                    ask(holder, segment, known)
+                                            .thenApply(ProducerHistoryFormat::decode));
+        }
+        return found;
+    }
+
+    private CompletionStage<byte[]> ask(int holder, StoredSegment segment, SegmentMetadata known) {
+        if (holder == self) {
+            return store.producers().of(segment, known.count().orElseThrow());
+        }
+        Optional<NodeMetadata> node = metadata.view().node(holder);
+        if (node.isEmpty()) {
+            return CompletableFuture.failedStage(
+                    unanswered(segment, "node " + holder + " has left"));
+        }
+        var request = new RecordCommand.Producers(segment.topic().name(), segment.number());
+        return peers.askBriefly(node.get(), new PinnedCommand(segment.topic().id(), 0, request))
+                .toCompletionStage()
+                .thenApply(
+                        reply -> {
+                            if (reply instanceof Reply.OkPayload producers) {
+                                return producers.payload().getBytes();
+                            }
+                            throw unanswered(
+                                    segment,
+                                    reply instanceof Reply.Err err
+                                            ? err.message()
+                                            : "unexpected reply " + reply);
+                        });
+    }
+
+    private static RefusedException unanswered(StoredSegment segment, String why) {
+        return new RefusedException(ErrorCode.NO_LEADER, "cannot read " + segment + ": " + why);
+    }
+
+    @Override
+    public ClusterClock clock() {
+        return store.clock();
+    }
+
+    @Override
+    public long nowNanos() {
+        return clockNanos.getAsLong();
+    }
+}

@@ -1,0 +1,172 @@
+package io.walrus.node.storage;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the latest numbered entries of each producer are in some sealed segments of a topic.
+ * Immutable; {@link ProducerHistoryFormat} encodes it.
+ *
+ * @param producers by producer id
+ * @param hasForgotten whether producers have expired, or were dropped to limit the size
+ * @param lostSegment the latest segment whose producers can never be known completely, or 0
+ * @param unread the segments whose producers have yet to be added, in ascending order
+ */
+public record ProducerHistory(
+        Map<Long, Producer> producers,
+        boolean hasForgotten,
+        int lostSegment,
+        List<Integer> unread) {
+
+    /** The history of a topic without numbered entries. */
+    public static final ProducerHistory NONE = new ProducerHistory(Map.of(), false, 0, List.of());
+
+    /** The number of batches that a Kafka producer may have in flight. */
+    static final int RUNS_MIN = 5;
+
+    /** Kafka's default for {@code producer.id.expiration.ms}. */
+    static final long EXPIRY_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    static final int UNREAD_MAX = 64;
+
+    /** Entries with consecutive sequence numbers at consecutive offsets: one batch or more. */
+    public record Run(long sequence, int count, int segment, long offset) {
+        long end() {
+            return sequence + count;
+        }
+    }
+
+    /**
+     * The latest entries of one producer.
+     *
+     * @param seenMillis when its latest segment was added, in milliseconds since 1970
+     * @param forgottenEnd the sequence number below which its entries are no longer remembered
+     * @param runs at least one, in ascending order of their sequence numbers and without overlap
+     */
+    public record Producer(long seenMillis, long forgottenEnd, List<Run> runs) {
+
+        public Producer {
+            runs = List.copyOf(runs);
+        }
+
+        Run last() {
+            return runs.get(runs.size() - 1);
+        }
+
+        long next() {
+            return last().end();
+        }
+
+        @Nullable Run holding(long sequence) {
+            for (int i = runs.size() - 1; i >= 0; i--) {
+                Run run = runs.get(i);
+                if (run.sequence() <= sequence) {
+                    return sequence < run.end() ? run : null;
+                }
+            }
+            return null;
+        }
+
+        /** Forgets all runs but that many of the latest. */
+        Producer keeping(int count) {
+            int first = runs.size() - count;
+            return first <= 0
+                    ? this
+                    : new Producer(
+                            seenMillis,
+                            runs.get(first - 1).end(),
+                            runs.subList(first, runs.size()));
+        }
+
+        /** Runs overlap only if entries were stored twice while a segment could not be read. */
+        private Producer plus(Producer other) {
+            long forgotten = Math.max(forgottenEnd, other.forgottenEnd);
+            var all = new ArrayList<>(runs);
+            all.addAll(other.runs);
+            all.sort(Comparator.comparingLong(Run::sequence));
+            var merged = new ArrayList<Run>();
+            long end = forgotten;
+            for (Run run : all) {
+                if (run.end() > end) {
+                    int known = (int) Math.max(0, end - run.sequence());
+                    merged.add(
+                            new Run(
+                                    run.sequence() + known,
+                                    run.count() - known,
+                                    run.segment(),
+                                    run.offset() + known));
+                    end = run.end();
+                }
+            }
+            long windowStart = end - ProducerTable.SEQUENCES_MAX;
+            long recent = merged.stream().filter(run -> run.end() > windowStart).count();
+            return new Producer(Math.max(seenMillis, other.seenMillis), forgotten, merged)
+                    .keeping((int) Math.max(RUNS_MIN, recent));
+        }
+    }
+
+    public ProducerHistory {
+        producers = Map.copyOf(producers);
+        unread = List.copyOf(unread);
+    }
+
+    public boolean knows(long producer) {
+        return producers.containsKey(producer);
+    }
+
+    @Nullable Producer of(long producer) {
+        return producers.isEmpty() ? null : producers.get(producer);
+    }
+
+    /** Whether the producer may have stored later entries than this history shows. */
+    boolean mayLackEntriesOf(long producer) {
+        int unknown = Math.max(lostSegment, unread.isEmpty() ? 0 : unread.get(unread.size() - 1));
+        Producer known = of(producer);
+        return known == null ? hasForgotten || unknown > 0 : known.last().segment() < unknown;
+    }
+
+    /** Notes a segment that has to be read. If too many are waiting, the oldest is given up. */
+    public ProducerHistory withUnread(int segment) {
+        List<Integer> all =
+                Stream.concat(unread.stream(), Stream.of(segment)).distinct().sorted().toList();
+        var more = new ProducerHistory(producers, hasForgotten, lostSegment, all);
+        return all.size() > UNREAD_MAX ? more.withLost(all.get(0)) : more;
+    }
+
+    /** Gives up a segment that was removed or lost before it could be read. */
+    public ProducerHistory withLost(int segment) {
+        return new ProducerHistory(
+                producers, hasForgotten, Math.max(lostSegment, segment), unreadBut(segment));
+    }
+
+    /** Adds the producers of one segment. */
+    public ProducerHistory with(int segment, ProducerHistory ofSegment, long nowMillis) {
+        var merged = new HashMap<>(producers);
+        ofSegment.producers.forEach(
+                (id, added) ->
+                        merged.merge(
+                                id,
+                                new Producer(nowMillis, added.forgottenEnd(), added.runs()),
+                                Producer::plus));
+        var next = new ProducerHistory(merged, hasForgotten, lostSegment, unreadBut(segment));
+        return ofSegment.hasForgotten ? next.withLost(segment) : next;
+    }
+
+    /** Forgets the producers that have been idle for a day. */
+    public ProducerHistory withoutExpired(long nowMillis) {
+        var kept = new HashMap<>(producers);
+        return kept.values().removeIf(known -> nowMillis - known.seenMillis() > EXPIRY_MILLIS)
+                ? new ProducerHistory(kept, true, lostSegment, unread)
+                : this;
+    }
+
+    private List<Integer> unreadBut(int segment) {
+        return unread.stream().filter(number -> number != segment).toList();
+    }
+}

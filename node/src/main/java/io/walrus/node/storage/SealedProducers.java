@@ -1,0 +1,139 @@
+package io.walrus.node.storage;
+
+import static io.walrus.node.storage.SegmentStreams.streamOf;
+
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.Wal;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the producers of the sealed segments on this node, for the leader of a later segment.
+ * After a rollover, the answer comes from the table that the segment's writer left. After a
+ * failover or a restart, the segment is read once.
+ *
+ * <p>Thread-safe. The lock guards the cache. Segments are read one at a time, so that a failover of
+ * many topics does not occupy every storage worker.
+ */
+public final class SealedProducers {
+
+    private static final int CACHED_MAX = 1_024;
+    private static final long CACHED_BYTES_MAX = 8 << 20;
+
+    /** A copy may have more entries than the count that the cluster agreed on. */
+    private record Key(StoredSegment segment, long count) {}
+
+    private final Wal wal;
+    private final ReplicaStore replicas;
+    private final Executor workers;
+    private final Map<Key, byte[]> cached = new LinkedHashMap<>();
+    private long cachedBytes;
+    private CompletionStage<?> lastScan = CompletableFuture.completedStage(null);
+
+    SealedProducers(Wal wal, ReplicaStore replicas, Executor workers) {
+        this.wal = wal;
+        this.replicas = replicas;
+        this.workers = workers;
+    }
+
+    /** Keeps what the writer of a segment knew when it was sealed with that count. */
+    void remember(StoredSegment segment, long count, ProducerTable table) {
+        table.history(segment.number())
+                .ifPresent(history -> cache(new Key(segment, count), history));
+    }
+
+    /**
+     * The producers of a segment's first {@code count} entries, in {@link ProducerHistoryFormat}.
+     * Fails if this node cannot read all of them.
+     */
+    public synchronized CompletionStage<byte[]> of(StoredSegment segment, long count) {
+        var key = new Key(segment, count);
+        byte[] known = cached.get(key);
+        if (known != null) {
+            return CompletableFuture.completedStage(known);
+        }
+        CompletionStage<byte[]> scanned =
+                lastScan.handleAsync((result, failure) -> scan(key), workers);
+        lastScan = scanned;
+        return scanned;
+    }
+
+    private byte[] scan(Key key) {
+        byte[] known = cached(key);
+        if (known != null) {
+            return known;
+        }
+        StoredSegment segment = key.segment();
+        var scan = new Scan(key.count());
+        while (scan.end < key.count()) {
+            long from = scan.end;
+            replicas.read(segment, from, () -> wal.visit(streamOf(segment), from, scan));
+            if (scan.end == from) {
+                throw new SegmentStateException(
+                        "expected %d entries in %s, found %d on this node"
+                                .formatted(key.count(), segment, from));
+            }
+        }
+        scan.endRun();
+        return cache(key, scan.table.history(segment.number()).orElseThrow());
+    }
+
+    private synchronized byte @Nullable [] cached(Key key) {
+        return cached.get(key);
+    }
+
+    private byte[] cache(Key key, ProducerHistory history) {
+        byte[] bytes = ProducerHistoryFormat.encode(history);
+        synchronized (this) {
+            if (cached.putIfAbsent(key, bytes) == null) {
+                cachedBytes += bytes.length;
+            }
+            Iterator<byte[]> oldest = cached.values().iterator();
+            while (cached.size() > CACHED_MAX || cachedBytes > CACHED_BYTES_MAX) {
+                cachedBytes -= oldest.next().length;
+                oldest.remove();
+            }
+        }
+        return bytes;
+    }
+
+    /** Rebuilds the table of a segment from the headers of its entries. */
+    private static final class Scan implements EntryVisitor {
+        private final ProducerTable table = new ProducerTable();
+        private final long count;
+        private long end;
+        private ProducerSequence runFirst = ProducerSequence.NONE;
+        private int runCount;
+
+        Scan(long count) {
+            this.count = count;
+        }
+
+        @Override
+        public boolean visit(long offset, long timestampMillis, ByteBuffer stored) {
+            ProducerSequence mark = EntryHeader.markOf(offset, stored);
+            if (mark.producer() != runFirst.producer()
+                    || mark.sequence() != runFirst.sequence() + runCount
+                    || runCount == Integer.MAX_VALUE) {
+                endRun();
+                runFirst = mark;
+                runCount = 0;
+            }
+            runCount++;
+            end = offset + 1;
+            return end < count;
+        }
+
+        void endRun() {
+            if (!runFirst.isNone()) {
+                table.stored(table.begin(runFirst, runCount), end - runCount);
+            }
+        }
+    }
+}
