@@ -60,10 +60,6 @@ public enum ErrorCode {
     INTERNAL(false, true),
     /** An earlier record of this producer is missing, so these records were not stored. */
     OUT_OF_ORDER(false, false),
-    /**
-     * The topic has several partitions, and the request must name one, such as {@code orders@0}.
-     */
-    PARTITIONED(false, false),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 
