@@ -1,0 +1,59 @@
+package io.walrus.node.kafka.data;
+
+import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.kafka.api.KafkaRequest;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import io.walrus.node.kafka.api.KafkaServices;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import io.walrus.node.kafka.api.KafkaApi;
+import java.security.SecureRandom;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The APIs that write and read records, for one node. */
+public final class DataApis {
+
+    private final KafkaServices services;
+    private final OffsetQueries offsets;
+    private final SecureRandom random = new SecureRandom();
+
+    /** One for each event loop, which is where batches are converted. */
+    private final Map<Thread, Decompression> decompressions = new ConcurrentHashMap<>();
+
+    public DataApis(KafkaServices services) {
+        this.services = services;
+        this.offsets = new OffsetQueries(services);
+    }
+
+    /** Produce is offered from version 0, because older librdkafka does not compress otherwise. */
+    public List<KafkaApi> apis() {
+        return List.of(
+                new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
+                new KafkaApi(ApiKeys.FETCH, 4, 17, request -> new Fetch(services, request).start()),
+                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 6, offsets::listOffsets),
+                KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
+                KafkaApi.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, this::initProducerId));
+    }
+
+    private CompletionStage<KafkaReply> produce(KafkaRequest request) {
+        Decompression decompression = decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
+        return new Produce(services, request, decompression).start();
+    }
+
+    /** Ids are random, like those of native producers, so that no node has to ask another for one. */
+    private CompletionStage<InitProducerIdResponseData> initProducerId(KafkaRequest request) {
+        var response = new InitProducerIdResponseData();
+        if (request.data(InitProducerIdRequestData.class).transactionalId() == null) {
+            response.setProducerId(random.nextLong(ProducedBatch.PRODUCER_ID_END));
+        } else {
+            // The only code on which both the Java client and librdkafka stop at once.
+response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()).setProducerEpoch((short) -1);
+        }
+        return CompletableFuture.completedStage(response);
+    }
+}

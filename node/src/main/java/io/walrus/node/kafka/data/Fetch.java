@@ -1,0 +1,205 @@
+package io.walrus.node.kafka.data;
+
+import io.walrus.node.kafka.api.KafkaReply;
+import java.util.concurrent.CompletableFuture;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.kafka.api.KafkaRequest;
+import java.util.ArrayList;
+import java.util.concurrent.CompletionStage;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.NodeMemory;
+import java.util.concurrent.TimeUnit;
+import java.util.List;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.routing.RecordReads;
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.kafka.api.Brokers;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * One Fetch request, which reads its partitions in rounds until it has enough or its time is up.
+ * The node creates no fetch sessions, so clients name all their partitions in each request.
+ *
+ * <p>Rounds never overlap, and each starts on the connection's event loop. A round reserves memory
+ * for the whole reply, but a request that waits holds only what it has read.
+ */
+final class Fetch {
+
+    /** The first version that names topics by id. */
+    private static final int VERSION_WITH_IDS = 13;
+
+    /** The first version whose reply can name the current leaders with their addresses. */
+    private static final int VERSION_WITH_LEADERS = 16;
+
+    private static final int SHORT_REPLY_BYTES = 64 << 10;
+    private static final int REPLY_BYTES_MAX = 16 << 20;
+
+    /** How soon a waiting request notices that its client is gone or its lease has expired. */
+    private static final long CHECK_MILLIS = 500;
+
+    /** The same for a partition whose leader is another node, which does not wake the request. */
+    private static final long POLL_MILLIS = 50;
+
+    private final KafkaServices services;
+    private final KafkaRequest request;
+    private final FetchRequestData data;
+    private final RecordReads reads;
+    private final MemoryBudget budget;
+    private final long deadlineNanos;
+    private final List<PartitionFetch> fetches = new ArrayList<>();
+    private final List<Runnable> unwatches = new ArrayList<>();
+    private final FetchResponseData response = new FetchResponseData();
+    private final CompletableFuture<KafkaReply> reply = new CompletableFuture<>();
+
+    /** Set while the request waits; whoever clears it starts the next round. */
+    private final AtomicBoolean isWaiting = new AtomicBoolean();
+
+    private volatile boolean hasNews;
+    private volatile Runnable cancelTimer = () -> {};
+    private long checkMillis = CHECK_MILLIS;
+    private int replyBytes;
+    private long reservedBytes;
+
+    Fetch(KafkaServices services, KafkaRequest request) {
+        this.services = services;
+        this.request = request;
+        this.data = request.data(FetchRequestData.class);
+        this.reads = services.plane().recordReads();
+        this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
+        this.deadlineNanos = services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(data.maxWaitMs());
+    }
+
+    CompletionStage<KafkaReply> start() {
+        if (data.sessionEpoch() > 0) {
+            return CompletableFuture.completedStage(KafkaReply.of(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
+        }
+        ClusterMetadata view = services.metadata().view();
+        data.topics().forEach(topic -> add(view, topic));
+        round();
+        return reply;
+    }
+
+    private void add(ClusterMetadata view, FetchTopic topic) {
+        String name = request.version() < VERSION_WITH_IDS ? topic.topic() : services.topics().topic(view, topic.topicId()).map(TopicMetadata::name).orElse(null);
+        var topicResponse = new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
+        response.responses().add(topicResponse);
+        for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
+            var fetch = new PartitionFetch(reads, name, wanted);
+            fetches.add(fetch);
+            topicResponse.partitions().add(fetch.result());
+        }
+    }
+
+    /** Replies get shorter while half of the memory for them is in use. */
+    private void round() {
+        hasNews = false;
+        long wanted = Math.min(data.maxBytes(), fetches.stream().mapToLong(PartitionFetch::bytesMax).sum());
+        long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
+        int bytesMax = (int) Math.max(0, Math.min(wanted, available));
+        long needed = Math.max(bytesMax, services.memory().entryBytesMax());
+        if (reservedBytes > 0) {
+            // Waiting for memory while holding some could deadlock.
+            budget.reserve(needed);
+            read(needed, bytesMax);
+        } else if (budget.tryReserve(needed)) {
+            read(needed, bytesMax);
+        } else {
+            budget.reserveLater(needed, true, () -> request.eventLoop().runOnContext(turn -> read(needed, bytesMax)));
+        }
+    }
+
+    private long spareBytes() {
+        return budget.limitBytes() / 2 - budget.usedBytes();
+    }
+
+    private void read(long reserved, int bytesMax) {
+        reservedBytes += reserved;
+        CompletionStage<Void> all = CompletableFuture.completedStage(null);
+        var partitions = new Partitions(services);
+        for (PartitionFetch fetch : fetches) {
+            all = all.thenCompose(before -> {
+                int bytesBefore = fetch.bytes();
+                return fetch.read(partitions, request.rights(), Math.max(0, bytesMax - replyBytes), replyBytes == 0).thenRun(() -> replyBytes += fetch.bytes() - bytesBefore);
+            });
+        }
+        all.thenRun(this::replyOrWait).exceptionally(failure -> {
+            reply.completeExceptionally(failure);
+            end();
+            return null;
+        });
+    }
+
+    private void replyOrWait() {
+        long millisLeft = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
+        if (replyBytes >= data.minBytes() || millisLeft <= 0 || fetches.isEmpty() || !request.isConnected()
+                || (replyBytes > 0 && spareBytes() <= 0) || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
+            fetches.forEach(PartitionFetch::finish);
+            reply.complete(KafkaReply.of(withLeaders()));
+            end();
+            return;
+        }
+        budget.release(reservedBytes - replyBytes);
+        reservedBytes = replyBytes;
+        if (unwatches.isEmpty()) {
+            watch();
+            // Entries may have arrived before the watch began.
+            hasNews = true;
+        }
+        cancelTimer = services.scheduler().scheduleTimeout(Math.min(millisLeft, checkMillis), this::wake);
+        isWaiting.set(true);
+        if (hasNews) {
+            wake();
+        }
+    }
+
+    private void watch() {
+        ClusterMetadata view = services.metadata().view();
+        Runnable watcher = this::wake;
+        for (PartitionFetch fetch : fetches) {
+            fetch.partitionIn(view).ifPresent(partition -> {
+                unwatches.add(reads.watch(partition.name(), watcher));
+                if (partition.lastSegment().leaderNode() != services.nodeId()) {
+                    checkMillis = POLL_MILLIS;
+                }
+            });
+        }
+    }
+
+    private void wake() {
+        hasNews = true;
+        if (isWaiting.compareAndSet(true, false)) {
+            cancelTimer.run();
+            request.eventLoop().runOnContext(turn -> round());
+        }
+    }
+
+    private void end() {
+        unwatches.forEach(Runnable::run);
+        budget.release(reservedBytes);
+        reservedBytes = 0;
+    }
+
+    /** Names the current leaders, which saves a redirected consumer a Metadata request. */
+    private FetchResponseData withLeaders() {
+        for (PartitionFetch fetch : fetches) {
+            if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code() && request.version() >= VERSION_WITH_LEADERS) {
+                var now = new Partitions(services);
+                fetch.partitionIn(now.view()).ifPresent(partition -> now.leader(partition).ifPresent(leader -> nameLeader(fetch, leader, Brokers.leaderEpoch(partition))));
+            }
+        }
+        return response;
+    }
+
+    private void nameLeader(PartitionFetch fetch, Node leader, int epoch) {
+        fetch.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
+        if (response.nodeEndpoints().find(leader.id()) == null) {
+            response.nodeEndpoints().add(new FetchResponseData.NodeEndpoint().setNodeId(leader.id()).setHost(leader.host()).setPort(leader.port()));
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.walrus.node.kafka.data;
+
+import java.nio.ByteBuffer;
+import io.walrus.node.storage.RecordSink;
+import io.walrus.protocol.RecordFormat;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.ByteUtils;
+
+/**
+ * Assembles the entries of one partition into uncompressed Kafka record batches, straight from the
+ * log. Used by one thread at a time.
+ */
+final class FetchedRecords implements RecordSink {
+
+    
+
+    
+
+    private ByteBuffer out = ByteBuffer.allocate(0);
+    private long nextOffset;
+    private long endOffset;
+private int bytesMax;
+    private boolean takesOversized;
+    private boolean isFull;
+
+    private int epoch;
+    private int batchStart;
+    private int batchCount;
+    private long baseTimestamp;
+    private long maxTimestamp;
+
+    /** The entry that is being converted, and the index of its next byte. */
+    private ByteBuffer entry = out;
+
+    private int at;
+
+    FetchedRecords(long fetchOffset) {
+        nextOffset = fetchOffset;
+    }
+
+    /**
+     * Sets how many bytes the batches may have in total.
+     *
+     * @param takesOversized whether a first record is taken even if it is larger
+ * @param endOffset the end of the partition
+ */ void limit(int bytesMax, boolean takesOversized, long endOffset) { this.endOffset = endOffset;
+        this.bytesMax = bytesMax;
+        this.takesOversized = takesOversized;
+    }
+
+    /** Starts a batch for the entries of one segment, from the given topic offset on. */
+    void startBatch(long topicOffset, int leaderEpoch) {
+        endBatch();
+        nextOffset = topicOffset;
+        epoch = leaderEpoch;
+    }
+
+    long nextOffset() {
+        return nextOffset;
+    }
+
+    int bytes() {
+        return out.position();
+    }
+
+    /** Whether an entry was refused because it did not fit. */
+    boolean isFull() {
+        return isFull;
+    }
+
+    MemoryRecords build() {
+        endBatch();
+        return MemoryRecords.readableRecords(out.slice(0, out.position()));
+    }
+
+    @Override
+    public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
+        entry = bytes;
+        at = start;
+        int flags = isRecord ? bytes.get(at++) : 0;
+        long timestamp = (flags & RecordFormat.TIMESTAMP) == 0 ? appendedMillis : RecordFormat.timeAt(bytes, at);
+        at += Integer.bitCount(flags & (RecordFormat.TIMESTAMP | RecordFormat.NOT_BEFORE)) * Long.BYTES;
+        int keyLength = (flags & RecordFormat.KEY) == 0 ? -1 : varint();
+        int keyAt = at;
+        at += Math.max(0, keyLength);
+        int headerCount = (flags & RecordFormat.HEADERS) == 0 ? 0 : varint();
+        int headersAt = at;
+        int headerBytes = measureHeaders(headerCount);
+        int valueAt = at;
+        int valueLength = (flags & RecordFormat.NULL_VALUE) == 0 ? bytes.limit() - valueAt : -1;
+
+        long timestampDelta = batchCount == 0 ? 0 : timestamp - baseTimestamp;
+        int bodyBytes = 1 + ByteUtils.sizeOfVarlong(timestampDelta) + ByteUtils.sizeOfVarint(batchCount) + sizeOf(keyLength) + sizeOf(valueLength) + ByteUtils.sizeOfVarint(headerCount) + headerBytes;
+        if (!makeRoom(sizeOf(bodyBytes), timestamp)) {
+            return false;
+        }
+        ByteUtils.writeVarint(bodyBytes, out);
+        out.put((byte) 0);
+        ByteUtils.writeVarlong(timestampDelta, out);
+        ByteUtils.writeVarint(batchCount, out);
+        put(keyAt, keyLength);
+        put(valueAt, valueLength);
+        ByteUtils.writeVarint(headerCount, out);
+        at = headersAt;
+        putHeaders(headerCount);
+        maxTimestamp = Math.max(maxTimestamp, timestamp);
+        batchCount++;
+        nextOffset++;
+        return true;
+    }
+
+    private boolean makeRoom(int recordBytes, long timestamp) {
+        int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
+        if (nextOffset >= endOffset) { return false; }
+if (needed > bytesMax - out.position() && !(takesOversized && out.position() == 0)) {
+            isFull = true;
+            return false;
+        }
+        if (needed > out.remaining()) {
+            // The remaining records are probably about as large as this one.
+long expected = out.position() + needed + (endOffset - nextOffset) * (recordBytes + recordBytes / 8 + 4);
+int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
+            out = ByteBuffer.allocate(Math.max(out.position() + needed, roomy)).put(out.flip());
+        }
+        if (batchCount == 0) {
+            batchStart = out.position();
+            out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            baseTimestamp = timestamp;
+            maxTimestamp = timestamp;
+        }
+        return true;
+    }
+
+    private void endBatch() {
+        if (batchCount == 0) {
+            return;
+        }
+        int size = out.position() - batchStart;
+        DefaultRecordBatch.writeHeader(out.slice(batchStart, size), nextOffset - batchCount, batchCount - 1, size, RecordBatch.CURRENT_MAGIC_VALUE, CompressionType.NONE, TimestampType.CREATE_TIME, baseTimestamp, maxTimestamp, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE, false, false, false, epoch, batchCount);
+        batchCount = 0;
+    }
+
+    /** Skips the entry's headers, and returns the size that they have in Kafka's format. */
+    private int measureHeaders(int count) {
+        int bytes = 0;
+        for (int i = 0; i < count; i++) {
+            int nameLength = varint();
+            at += nameLength;
+            int valueLength = varint() - 1;
+            at += Math.max(0, valueLength);
+            bytes += sizeOf(nameLength) + sizeOf(valueLength);
+        }
+        return bytes;
+    }
+
+    private void putHeaders(int count) {
+        for (int i = 0; i < count; i++) {
+            int nameLength = varint();
+            put(at, nameLength);
+            at += nameLength;
+            int valueLength = varint() - 1;
+            put(at, valueLength);
+            at += Math.max(0, valueLength);
+        }
+    }
+
+    /** Writes a length and that many bytes of the entry; -1 stands for null. */
+    private void put(int from, int length) {
+        ByteUtils.writeVarint(length, out);
+        if (length > 0) {
+            out.put(out.position(), entry, from, length).position(out.position() + length);
+        }
+    }
+
+    private static int sizeOf(int length) {
+        return ByteUtils.sizeOfVarint(length) + Math.max(0, length);
+    }
+
+    private int varint() {
+        int value = 0;
+        for (int shift = 0; ; shift += 7) {
+            byte next = entry.get(at++);
+            value |= (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+    }
+}

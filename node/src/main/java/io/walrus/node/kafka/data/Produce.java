@@ -1,0 +1,202 @@
+package io.walrus.node.kafka.data;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.append.AppendResult;
+import io.walrus.node.kafka.api.KafkaRequest;
+import java.util.ArrayList;
+import java.util.concurrent.CompletionStage;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.vertx.core.json.JsonObject;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.RecordCommand;
+import java.util.concurrent.CompletableFuture;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.node.storage.StoredTopic;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.storage.AppendRequest;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ProduceRequest;
+
+/**
+ * One Produce request. Each partition's batch becomes one atomic append, and every value of {@code
+ * acks} gets the durability of a native append.
+ *
+ * <p>Leadership moves at every rollover. An idempotent producer is sent to the new leader, because
+ * its resend cannot duplicate or reorder anything. The batches of other producers are forwarded.
+ */
+final class Produce {
+
+    /** The most memory that the batches of one request may need once they are converted. */
+    private static final int REQUEST_BYTES_MAX = 64 << 20;
+
+    /** The same for one batch. */
+    private static final int BATCH_BYTES_MAX = 16 << 20;
+
+    /** The first version whose reply can name the current leader. */
+    private static final int VERSION_WITH_LEADERS = 10;
+
+    private final KafkaServices services;
+    private final KafkaRequest request;
+    private final Decompression decompression;
+    private final Partitions partitions;
+    private final MemoryBudget budget;
+    private final ProduceResponseData response = new ProduceResponseData();
+    private long reservedBytes;
+
+    Produce(KafkaServices services, KafkaRequest request, Decompression decompression) {
+        this.services = services;
+        this.request = request;
+        this.decompression = decompression;
+        this.partitions = new Partitions(services);
+        this.budget = services.memory().budget(NodeMemory.Use.REQUESTS);
+    }
+
+    /** Starts all appends before it returns, so the requests of a connection stay in order. */
+    CompletionStage<KafkaReply> start() {
+        ProduceRequestData data = request.data(ProduceRequestData.class);
+        if (data.acks() < -1 || data.acks() > 1) {
+            throw Errors.INVALID_REQUIRED_ACKS.exception();
+        }
+        var appends = new ArrayList<CompletionStage<?>>();
+        for (TopicProduceData topic : data.topicData()) {
+            var topicResponse = new TopicProduceResponse().setName(topic.name());
+            response.responses().add(topicResponse);
+            for (PartitionProduceData batch : topic.partitionData()) {
+                var result = new PartitionProduceResponse().setIndex(batch.index()).setBaseOffset(-1);
+                topicResponse.partitionResponses().add(result);
+                try {
+                    appends.add(append(topic.name(), batch, result));
+                } catch (ApiException refused) {
+                    fail(result, Errors.forException(refused), refused.getMessage());
+                }
+            }
+        }
+        return Partitions.all(appends).whenComplete((done, failure) -> budget.release(reservedBytes)).thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
+    }
+
+    private CompletionStage<?> append(String topic, PartitionProduceData data, PartitionProduceResponse result) {
+        TopicMetadata partition = partitions.find(topic, data.index(), request.rights()::mayWrite);
+        
+        if (!(data.records() instanceof MemoryRecords records)) {
+            throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
+        }
+        ProduceRequest.validateRecords(request.version(), records);
+        if (records.firstBatch().hasProducerId()) {
+            partitions.requireLeader(partition, -1);
+        }
+        ProducedBatch batch = ProducedBatch.of(records, rulesOf(partition), decompression);
+        budget.reserve(batch.memoryBytes());
+        reservedBytes += batch.memoryBytes();
+        result.setLogStartOffset(TopicOffsets.startOf(partition));
+        var settled = new CompletableFuture<AppendResult>();
+        services.router().append(partition.name(), AppendRequest.ofRecords(batch.records(), batch.first(), partition.id()), (count, outcome) -> settled.complete(outcome));
+        StoredTopic stored = StoredTopic.of(partition);
+        return settled.thenCompose(outcome -> report(stored, outcome, result));
+    }
+
+    private ProducedBatch.Rules rulesOf(TopicMetadata partition) {
+        long left = Math.min(REQUEST_BYTES_MAX, budget.limitBytes()) - reservedBytes;
+        return new ProducedBatch.Rules(
+                (int) Math.max(0, Math.min(BATCH_BYTES_MAX, left)),
+                services.options().connections().frameBytesMax(),
+                services.scheduler().currentTimeMillis() + Partitions.timestampAfterMillisMax(partition),
+                !"LogAppendTime".equals(partition.settings().get("message.timestamp.type")));
+    }
+
+    private CompletionStage<?> report(StoredTopic topic, AppendResult outcome, PartitionProduceResponse result) {
+        if (outcome instanceof AppendResult.Failed failed) {
+            fail(result, errorOf(failed.code()), failed.message());
+            return CompletableFuture.completedStage(null);
+        }
+        var stored = (AppendResult.Stored) outcome;
+        ClusterMetadata view = services.metadata().view();
+        OptionalLong base = topic.knownIn(view).map(known -> TopicOffsets.baseOf(view, known, stored.segment().number())).orElse(OptionalLong.empty());
+        if (base.isPresent()) {
+            result.setBaseOffset(base.getAsLong() + stored.firstOffset());
+            return CompletableFuture.completedStage(null);
+        }
+        return awaitOffset(topic, stored, result);
+    }
+
+    /**
+     * Waits for an earlier segment to be sealed. If that takes too long, the batch is acknowledged
+     * without an offset, as Kafka does for a duplicate; an error would make the producer store it again.
+     */
+    private CompletionStage<?> awaitOffset(StoredTopic topic, AppendResult.Stored stored, PartitionProduceResponse result) {
+        var answered = new CompletableFuture<Reply>();
+        var question = new RecordCommand.OffsetOf(topic.name(), stored.segment().number(), stored.firstOffset());
+        services.router().ask(new PinnedCommand(topic.id(), 0, question), false, () -> true, answered::complete);
+        return answered.thenAccept(reply -> {
+            if (reply instanceof Reply.Json json) {
+                result.setBaseOffset(new JsonObject(json.text()).getLong("offset"));
+            }
+        });
+    }
+
+    /** A batch that is too large to forward fits if the producer sends it to the leader itself. */
+    private static Errors errorOf(ErrorCode code) {
+        return switch (code) {
+            case NO_LEADER, STOPPING, TOO_LARGE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case OUT_OF_ORDER -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
+            case UNKNOWN, TIMED_OUT, BUSY -> Errors.REQUEST_TIMED_OUT;
+            case UNSUPPORTED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+            default -> Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    private static void fail(PartitionProduceResponse result, Errors error, @Nullable String message) {
+        result.setErrorCode(error.code()).setErrorMessage(message);
+    }
+
+    /** A closed connection is the only way to report an error to a producer that reads no replies. */
+    private KafkaReply withoutAck() {
+        for (TopicProduceResponse topic : response.responses()) {
+            for (PartitionProduceResponse result : topic.partitionResponses()) {
+                if (result.errorCode() != Errors.NONE.code()) {
+                    return KafkaReply.close("a batch for %s with acks=0 failed: %s".formatted(topic.name(), result.errorMessage()));
+                }
+            }
+        }
+        return KafkaReply.NONE;
+    }
+
+    /** Names the current leaders, which saves a redirected producer its backoff. */
+    private ProduceResponseData withLeaders() {
+        for (TopicProduceResponse topic : response.responses()) {
+            for (PartitionProduceResponse result : topic.partitionResponses()) {
+                if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code() && request.version() >= VERSION_WITH_LEADERS) {
+                    var now = new Partitions(services);
+                    KafkaTopics.partition(now.view(), topic.name(), result.index()).ifPresent(partition -> now.leader(partition).ifPresent(leader -> nameLeader(result, leader, Brokers.leaderEpoch(partition))));
+                }
+            }
+        }
+        return response;
+    }
+
+    private void nameLeader(PartitionProduceResponse result, Node leader, int epoch) {
+        result.currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
+        if (response.nodeEndpoints().find(leader.id()) == null) {
+            response.nodeEndpoints().add(new ProduceResponseData.NodeEndpoint().setNodeId(leader.id()).setHost(leader.host()).setPort(leader.port()));
+        }
+    }
+}

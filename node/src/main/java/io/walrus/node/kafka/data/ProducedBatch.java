@@ -1,0 +1,197 @@
+package io.walrus.node.kafka.data;
+
+import java.util.ArrayList;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.node.storage.ProducerSequence;
+import java.util.List;
+import java.nio.ByteBuffer;
+import io.walrus.protocol.RecordFormat;
+import java.nio.BufferUnderflowException;
+import io.walrus.node.storage.Payloads;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.ByteUtils;
+
+/**
+ * A Kafka record batch, converted to entries in {@link RecordFormat}.
+ *
+ * <p>Kafka's classes check the batch and decompress it. The records are converted in one pass into
+ * one array, because Kafka's iterator allocates several objects for each.
+ *
+ * @param records the encoded records, each with room for its entry header
+ * @param first identifies the producer and the first record, if the producer is idempotent
+ * @param memoryBytes an estimate of the heap that the records occupy until they are stored
+ */
+record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memoryBytes) {
+
+    /** A record has at least a length, attributes, two deltas, two lengths and a header count. */
+    private static final int RECORD_BYTES_MIN = 7;
+
+    /** The buffer objects that refer to one record on its way to the log. */
+    private static final int OBJECT_BYTES = 128;
+
+    /** The most by which a record grows: the room for its header, and its timestamp. */
+    private static final int GROWTH_BYTES = Payloads.ROOM_BYTES + Long.BYTES;
+
+    private static final int EPOCH_BITS = 15;
+
+    /** Producer ids are below this, so that an id and an epoch fit into one positive number. */
+    static final long PRODUCER_ID_END = 1L << (62 - EPOCH_BITS);
+
+    /**
+     * What a batch must comply with.
+     *
+     * @param memoryBytesMax the limit of {@link #memoryBytes}
+     * @param recordBytesMax the limit of one encoded record
+     * @param timestampMillisMax the latest timestamp that a record may have
+     * @param keepsTimestamps false if the topic uses the time of the append instead
+     */
+    record Rules(int memoryBytesMax, int recordBytesMax, long timestampMillisMax, boolean keepsTimestamps) {}
+
+    /**
+     * Converts the only batch of some records.
+     *
+     * @throws org.apache.kafka.common.errors.ApiException with the error for the producer
+     */
+    static ProducedBatch of(MemoryRecords records, Rules rules, Decompression decompression) {
+        if (!(records.firstBatch() instanceof DefaultRecordBatch batch)) {
+            throw new InvalidRecordException("expected a record batch of format version 2");
+        }
+        batch.ensureValid();
+        try {
+            ByteBuffer stored = records.buffer().slice().limit(batch.sizeInBytes()).position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            int count = countOf(batch);
+            ByteBuffer in = decompression.recordsOf(batch, stored, rules.memoryBytesMax());
+            if (count > in.remaining() / RECORD_BYTES_MIN) {
+                throw new InvalidRecordException("%d records cannot fit in %d bytes".formatted(count, in.remaining()));
+            }
+            long memoryBytes = in.remaining() + (long) count * (GROWTH_BYTES + OBJECT_BYTES);
+            if (count > RecordCommand.BATCH_RECORDS_MAX || memoryBytes > rules.memoryBytesMax()) {
+                throw new RecordTooLargeException("a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size".formatted(count, in.remaining()));
+            }
+            return new ProducedBatch(convert(in, count, batch.baseTimestamp(), rules), sequenceOf(batch), memoryBytes);
+        } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException malformed) {
+            throw new CorruptRecordException("the batch is malformed: " + malformed, malformed);
+        }
+    }
+
+    private static int countOf(DefaultRecordBatch batch) {
+        if (batch.isControlBatch() || batch.isTransactional()) {
+            throw new InvalidRecordException("Walrus does not support transactions");
+        }
+        int count = batch.countOrNull();
+        long offsets = batch.lastOffset() - batch.baseOffset() + 1;
+        if (count < 1 || count != offsets) {
+            throw new InvalidRecordException("expected at least one record and one offset for each, found %d records and %d offsets".formatted(count, offsets));
+        }
+        return count;
+    }
+
+    /** Each epoch of a Kafka producer numbers its records from 0, like a new producer. */
+    private static ProducerSequence sequenceOf(DefaultRecordBatch batch) {
+        if (!batch.hasProducerId()) {
+            return ProducerSequence.NONE;
+        }
+        if (batch.baseSequence() < 0 || batch.producerEpoch() < 0) {
+            throw new InvalidRecordException("expected a sequence number and an epoch of at least 0, found %d and %d".formatted(batch.baseSequence(), batch.producerEpoch()));
+        }
+        long id = PRODUCER_ID_END + batch.producerId() % PRODUCER_ID_END;
+        return new ProducerSequence((id << EPOCH_BITS) | batch.producerEpoch(), batch.baseSequence());
+    }
+
+    private static List<ByteBuffer> convert(ByteBuffer in, int count, long baseTimestamp, Rules rules) {
+        var records = new ArrayList<ByteBuffer>(count);
+        ByteBuffer out = ByteBuffer.allocate(in.remaining() + count * GROWTH_BYTES);
+        int end = in.limit();
+        for (int i = 0; i < count; i++) {
+            int length = checked(ByteUtils.readVarint(in), in);
+            in.limit(in.position() + length);
+            int start = out.position() + Payloads.ROOM_BYTES;
+            convertRecord(in, out.position(start), baseTimestamp, rules);
+            if (out.position() - start > rules.recordBytesMax()) {
+                throw new RecordTooLargeException("a record may have at most %d bytes, found %d; raise the node's frameBytesMax".formatted(rules.recordBytesMax(), out.position() - start));
+            }
+            records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
+            requireEnd(in);
+            in.limit(end);
+        }
+        requireEnd(in);
+        return records;
+    }
+
+    /** Kafka puts the headers after the value, and Walrus before it. */
+    private static void convertRecord(ByteBuffer in, ByteBuffer out, long baseTimestamp, Rules rules) {
+        int flagsAt = out.position();
+        out.put((byte) 0);
+        in.get();
+        int flags = convertTimestamp(baseTimestamp + ByteUtils.readVarlong(in), out, rules);
+        // The offset delta, which the log assigns anew.
+        ByteUtils.readVarint(in);
+        int keyLength = ByteUtils.readVarint(in);
+        if (keyLength >= 0) {
+            flags |= RecordFormat.KEY;
+            copy(in, keyLength, keyLength, out);
+        }
+        int valueLength = ByteUtils.readVarint(in);
+        int valueAt = in.position();
+        in.position(valueAt + checked(Math.max(0, valueLength), in));
+        flags |= convertHeaders(in, out);
+        if (valueLength < 0) {
+            flags |= RecordFormat.NULL_VALUE;
+        } else {
+            out.put(out.position(), in, valueAt, valueLength).position(out.position() + valueLength);
+        }
+        out.put(flagsAt, (byte) flags);
+    }
+
+    private static int convertTimestamp(long timestamp, ByteBuffer out, Rules rules) {
+        if (timestamp == RecordBatch.NO_TIMESTAMP || !rules.keepsTimestamps()) {
+            return 0;
+        }
+        if (timestamp < 0 || timestamp > rules.timestampMillisMax()) {
+            throw new InvalidTimestampException("a record's timestamp must be between 0 and %d, found %d; see the topic's message.timestamp.after.max.ms".formatted(rules.timestampMillisMax(), timestamp));
+        }
+        out.putLong(timestamp);
+        return RecordFormat.TIMESTAMP;
+    }
+
+    private static int convertHeaders(ByteBuffer in, ByteBuffer out) {
+        int count = checked(ByteUtils.readVarint(in), in);
+        if (count == 0) {
+            return 0;
+        }
+        ByteUtils.writeUnsignedVarint(count, out);
+        for (int i = 0; i < count; i++) {
+            int nameLength = ByteUtils.readVarint(in);
+            copy(in, nameLength, nameLength, out);
+            int valueLength = Math.max(-1, ByteUtils.readVarint(in));
+            copy(in, Math.max(0, valueLength), valueLength + 1, out);
+        }
+        return RecordFormat.HEADERS;
+    }
+
+    private static void copy(ByteBuffer in, int length, int prefix, ByteBuffer out) {
+        checked(length, in);
+        ByteUtils.writeUnsignedVarint(prefix, out);
+        out.put(out.position(), in, in.position(), length).position(out.position() + length);
+        in.position(in.position() + length);
+    }
+
+    private static int checked(int length, ByteBuffer in) {
+        if (length < 0 || length > in.remaining()) {
+            throw new InvalidRecordException("expected a length of 0 to %d in a record, found %d".formatted(in.remaining(), length));
+        }
+        return length;
+    }
+
+    private static void requireEnd(ByteBuffer in) {
+        if (in.hasRemaining()) {
+            throw new InvalidRecordException("found %d unexpected bytes after a record".formatted(in.remaining()));
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.walrus.node.kafka.data;
+
+import java.util.OptionalLong;
+import java.util.LinkedHashMap;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import io.walrus.node.cursor.TopicOffsets;
+import java.nio.ByteBuffer;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.metadata.SegmentMetadata;
+import java.util.concurrent.CompletionStage;
+import io.walrus.node.storage.RecordSink;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.metadata.SegmentState;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.protocol.Command;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Finds the first record whose producer timestamp is at or after a time.
+ *
+ * <p>Producer timestamps are in no order, so the search reads the entries. It starts at the append
+ * time before which no record can be dated that late, and skips the sealed segments whose latest
+ * timestamp it remembers from an earlier search. Any thread may call; the lock guards that memory.
+ */
+final class TimestampSearch {
+
+    private static final int SEGMENTS_REMEMBERED_MAX = 10_000;
+
+    /** One read occupies a storage worker for at most this many bytes. */
+    private static final int READ_BYTES = 1 << 20;
+
+    /** A record that was found. */
+    record Found(long topicOffset, long timestampMillis, int leaderEpoch) {}
+
+    private final KafkaServices services;
+    private final Map<StoredSegment, Long> latestBySegment = new LinkedHashMap<>();
+
+    TimestampSearch(KafkaServices services) {
+        this.services = services;
+    }
+
+    /**
+     * @param end the topic offset at which the search ends
+     * @return empty if no record is that late
+     */
+    CompletionStage<Optional<Found>> find(ClusterMetadata view, TopicMetadata partition, long end, long timestampMillis, KafkaRequest request) {
+        long earliestAppend = Math.max(0, timestampMillis - Partitions.timestampAfterMillisMax(partition));
+        var start = new CompletableFuture<Reply>();
+        services.router().ask(new PinnedCommand(partition.id(), 0, new Command.PlaceAt(partition.name(), earliestAppend)), false, request.connected(), start::complete);
+        return start.thenCompose(reply -> {
+            if (!(reply instanceof Reply.Place place)) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
+            long from = TopicOffsets.baseOf(view, partition, place.segment()).orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception) + place.offset();
+            var scan = new Scan(view, partition, Math.max(from, TopicOffsets.startOf(partition)), end, timestampMillis, request);
+            scan.step();
+            return scan.result;
+        });
+    }
+
+    private synchronized boolean isKnownToEndBefore(StoredSegment segment, long timestampMillis) {
+        return latestBySegment.getOrDefault(segment, Long.MAX_VALUE) < timestampMillis;
+    }
+
+    private synchronized void remember(StoredSegment segment, long latestMillis) {
+        latestBySegment.put(segment, latestMillis);
+        if (latestBySegment.size() > SEGMENTS_REMEMBERED_MAX) {
+            latestBySegment.remove(latestBySegment.keySet().iterator().next());
+        }
+    }
+
+    /** One search, which reads on one thread at a time. */
+    private final class Scan implements RecordSink {
+        private final CompletableFuture<Optional<Found>> result = new CompletableFuture<>();
+        private final ClusterMetadata view;
+        private final TopicMetadata partition;
+        private final long end;
+        private final long wantedMillis;
+        private final KafkaRequest request;
+        private long next;
+        private long readBytes;
+        
+/** The latest timestamp in the current segment, and whether that was read from its start. */
+private long latestMillis = -1;
+
+private boolean isFromStart;
+
+        Scan(ClusterMetadata view, TopicMetadata partition, long from, long end, long wantedMillis, KafkaRequest request) {
+            this.view = view;
+            this.partition = partition;
+            this.next = from;
+            this.end = end;
+            this.wantedMillis = wantedMillis;
+            this.request = request;
+        }
+
+        void step() {
+            while (next < end && request.isConnected()) {
+                CursorPosition place = TopicOffsets.placeOf(view, partition, next).orElseThrow();
+                SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
+                if (segment.state() != SegmentState.SEALED || !(segment.isLost(view) || isKnownToEndBefore(StoredSegment.of(partition, segment.number()), wantedMillis))) {
+                    read(place, segment);
+                    return;
+                }
+                next += segment.count().orElseThrow() - place.offset();
+            }
+            result.complete(Optional.empty());
+        }
+
+        private void read(CursorPosition place, SegmentMetadata segment) {
+            long from = next;
+            readBytes = 0;
+            if (place.offset() == 0) {
+                latestMillis = -1;
+                isFromStart = true;
+            }
+            services.plane().recordReads().readInto(partition, place, READ_BYTES, this)
+                    .thenRun(() -> afterRead(segment, place.offset() + next - from, next > from))
+                    .exceptionally(failure -> {
+                        result.completeExceptionally(failure);
+                        return null;
+                    });
+        }
+
+        private void afterRead(SegmentMetadata segment, long offsetInSegment, boolean hasAdvanced) {
+            if (latestMillis >= wantedMillis) {
+                result.complete(Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(segment))));
+                return;
+            }
+            if (!hasAdvanced) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
+            if (isFromStart && segment.count().equals(OptionalLong.of(offsetInSegment))) {
+                remember(StoredSegment.of(partition, segment.number()), latestMillis);
+            }
+            request.eventLoop().runOnContext(turn -> step());
+        }
+
+        @Override
+        public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
+            boolean hasTimestamp = isRecord && (bytes.get(start) & RecordFormat.TIMESTAMP) != 0;
+            latestMillis = Math.max(latestMillis, hasTimestamp ? RecordFormat.timeAt(bytes, start + 1) : appendedMillis);
+            if (latestMillis >= wantedMillis) {
+                return false;
+            }
+            next++;
+            readBytes += bytes.limit() - start + Long.BYTES;
+            return readBytes < READ_BYTES;
+        }
+    }
+}
