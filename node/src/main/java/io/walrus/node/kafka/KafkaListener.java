@@ -10,6 +10,7 @@ import io.walrus.node.kafka.api.Codecs;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.kafka.data.DataApis;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import java.util.ArrayList;
@@ -62,6 +63,7 @@ public final class KafkaListener implements KafkaFrontEnd {
                         topics,
                         new Brokers(node.self().nodeId(), advertised, node.liveNodes()));
         List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
+        apis.addAll(new DataApis(services).apis());
         shared =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis),

@@ -1,16 +1,18 @@
 package io.walrus.node.kafka.data;
 
+import io.walrus.node.kafka.api.Codecs;
 import java.io.IOException;
-import java.util.Arrays;
-import java.nio.ByteBuffer;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.utils.BufferSupplier;
 import org.apache.kafka.common.utils.ByteUtils;
-import org.apache.kafka.common.KafkaException;
 
 /**
  * Decompresses the records of a batch up to a limit, into a buffer that the next call reuses. Used
@@ -41,7 +43,13 @@ final class Decompression {
         if (!batch.isCompressed()) {
             return stored;
         }
-        if (batch.compressionType() == CompressionType.SNAPPY && snappyBytes(stored.duplicate()) > bytesMax) {
+        Codecs.adviceFor(batch.compressionType())
+                .ifPresent(
+                        advice -> {
+                            throw new UnsupportedCompressionTypeException(advice);
+                        });
+        if (batch.compressionType() == CompressionType.SNAPPY
+                && snappyBytes(stored.duplicate()) > bytesMax) {
             throw tooLarge(bytesMax);
         }
         try (InputStream in = batch.recordInputStream(codecBuffers)) {
@@ -49,7 +57,10 @@ final class Decompression {
         } catch (RecordTooLargeException tooLarge) {
             throw tooLarge;
         } catch (IOException | KafkaException failed) {
-            throw new CorruptRecordException("the batch is not valid %s data: %s".formatted(batch.compressionType().name, failed.getMessage()), failed);
+            throw new CorruptRecordException(
+                    "the batch is not valid %s data: %s"
+                            .formatted(batch.compressionType().name, failed.getMessage()),
+                    failed);
         }
     }
 
@@ -58,7 +69,10 @@ final class Decompression {
         int length = 0;
         while (length <= bytesMax) {
             if (length == bytes.length) {
-                bytes = Arrays.copyOf(bytes, (int) Math.min(bytesMax + 1L, Math.max(FIRST_BYTES, 2L * length)));
+                bytes =
+                        Arrays.copyOf(
+                                bytes,
+                                (int) Math.min(bytesMax + 1L, Math.max(FIRST_BYTES, 2L * length)));
                 kept = bytes.length <= KEPT_BYTES_MAX ? bytes : kept;
             }
             int read = in.read(bytes, length, bytes.length - length);
@@ -72,7 +86,8 @@ final class Decompression {
 
     /** Snappy allocates whatever length a block declares, so the lengths are checked first. */
     private static long snappyBytes(ByteBuffer in) {
-        if (in.remaining() < SNAPPY_FRAMING_BYTES || in.getLong(in.position()) != SNAPPY_FRAMING_MAGIC) {
+        if (in.remaining() < SNAPPY_FRAMING_BYTES
+                || in.getLong(in.position()) != SNAPPY_FRAMING_MAGIC) {
             return Integer.toUnsignedLong(ByteUtils.readUnsignedVarint(in));
         }
         long bytes = 0;
@@ -80,7 +95,9 @@ final class Decompression {
         while (in.hasRemaining()) {
             int blockBytes = in.getInt();
             if (blockBytes < 1 || blockBytes > in.remaining()) {
-                throw new CorruptRecordException("expected a snappy block of 1 to %d bytes, found a length of %d".formatted(in.remaining(), blockBytes));
+                throw new CorruptRecordException(
+                        "expected a snappy block of 1 to %d bytes, found a length of %d"
+                                .formatted(in.remaining(), blockBytes));
             }
             int next = in.position() + blockBytes;
             bytes += Integer.toUnsignedLong(ByteUtils.readUnsignedVarint(in));
@@ -90,6 +107,8 @@ final class Decompression {
     }
 
     private static RecordTooLargeException tooLarge(int bytesMax) {
-        return new RecordTooLargeException("the batch has more than %d bytes once it is decompressed; lower the producer's batch size".formatted(bytesMax));
+        return new RecordTooLargeException(
+                "the batch has more than %d bytes once it is decompressed; lower the producer's batch size"
+                        .formatted(bytesMax));
     }
 }
