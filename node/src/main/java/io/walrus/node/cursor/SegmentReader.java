@@ -385,8 +385,12 @@ public final class SegmentReader {
     public static Reply.Err removed(TopicMetadata topic, int number) {
         return new Reply.Err(
                 ErrorCode.GONE,
-                "segment %d of %s was removed by the topic's retention rule; the oldest remaining entry is at %s"
-                        .formatted(number, topic.name(), topic.beginning()));
+                "segment %d of %s was removed by the topic's retention rule%s; the oldest remaining entry is at %s"
+                        .formatted(
+                                number,
+                                topic.name(),
+                                topic.trim().isPresent() ? " or by a trim" : "",
+                                topic.beginning()));
     }
 
     public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {

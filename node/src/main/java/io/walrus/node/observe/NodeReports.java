@@ -6,12 +6,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -69,10 +70,42 @@ public final class NodeReports {
         this.replicas = replicas;
     }
 
-    /** How a topic stands; empty if this node's view does not know it. */
-    public Optional<String> state(String topic) {
+    /**
+     * The state of a topic or partition, named as clients do; empty if this node does not know it.
+     * For a whole topic, it describes partition 0 and lists all partitions if there are several.
+     */
+    public Optional<String> state(String name) {
         ClusterMetadata now = view.get();
-        return now.topic(topic).map(known -> text(stateOf(now, known)));
+        return now.topic(Partition.of(name).storedName())
+                .map(
+                        known -> {
+                            ObjectNode state = stateOf(now, known).put("topic", name);
+                            if (known.partitions() > 1 && !TopicName.hasPartition(name)) {
+                                ArrayNode all = state.putArray("partition_states");
+                                now.partitionsOf(name)
+                                        .forEach(
+                                                partition ->
+                                                        summarize(all.addObject(), now, partition));
+                            }
+                            return text(state);
+                        });
+    }
+
+    private static void summarize(ObjectNode state, ClusterMetadata now, TopicMetadata partition) {
+        state.put("partition", partition.partition());
+        state.put("topic_id", partition.id());
+        state.put("leader_node", partition.lastSegment().leaderNode());
+        state.put("current_segment", partition.lastSegment().number());
+        state.put("start_offset", partition.startOffset());
+        state.put("last_sealed_entry_offset", partition.sealedEndOffset());
+        addMissing(state, now, partition);
+    }
+
+    private static void addMissing(ObjectNode state, ClusterMetadata now, TopicMetadata topic) {
+        ArrayNode lost = state.putArray("missing_segments");
+        topic.segments().stream()
+                .filter(segment -> segment.isLost(now))
+                .forEach(segment -> lost.add(segment.number()));
     }
 
     private ObjectNode stateOf(ClusterMetadata now, TopicMetadata topic) {
@@ -102,14 +135,18 @@ public final class NodeReports {
                         segment ->
                                 sealing.put(
                                         Integer.toString(segment.number()), segment.leaderNode()));
-        ArrayNode missing = state.putArray("missing_segments");
-        topic.segments().stream()
-                .filter(segment -> segment.isLost(now))
-                .forEach(segment -> missing.add(segment.number()));
+        addMissing(state, now, topic);
         state.put("epoch", topic.epoch());
         state.put("reads", topic.reads().word());
         replicas.addTo(state, now, topic);
         RetentionReport.addTo(state, now, topic);
+        state.put("partitions", topic.partitions());
+        state.put("partition", topic.partition());
+        state.put("start_offset", topic.startOffset());
+        state.putObject("start_place")
+                .put("segment", topic.beginning().segment())
+                .put("offset", topic.beginning().offset());
+        topic.settings().forEach(state.putObject("settings")::put);
         return state;
     }
 
@@ -152,22 +189,26 @@ public final class NodeReports {
         ArrayNode voters = membership.putArray("configs").addArray();
         status.voters().forEach(voters::add);
         ObjectNode nodes = membership.putObject("nodes");
-        view.get().nodes().forEach((id, node) -> nodes.set(id.toString(), address(node)));
+        ClusterMetadata now = view.get();
+        now.nodes().forEach((id, node) -> nodes.set(id.toString(), address(now, node)));
         return config;
     }
 
-    private static ObjectNode address(NodeMetadata node) {
+    private static ObjectNode address(ClusterMetadata now, NodeMetadata node) {
         ObjectNode address = JsonNodeFactory.instance.objectNode();
         address.put("addr", node.raftAddress());
         address.put("client_addr", node.clientHost() + ":" + node.clientPort());
+        now.kafkaAddress(node.id())
+                .ifPresent(kafka -> address.put("kafka_addr", kafka.host() + ":" + kafka.port()));
         return address;
     }
 
     /** The names of all topics that the asker may know of, sorted, as a JSON array. */
     public String topics(Predicate<String> visible) {
         ArrayNode names = JsonNodeFactory.instance.arrayNode();
-        view.get().topics().keySet().stream()
-                .filter(topic -> !GroupTopic.isOne(topic))
+        view.get().topics().values().stream()
+                .filter(topic -> topic.partition() == 0 && !topic.isInternal())
+                .map(TopicMetadata::name)
                 .filter(visible)
                 .forEach(names::add);
         return text(names);

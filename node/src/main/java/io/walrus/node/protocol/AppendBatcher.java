@@ -1,27 +1,38 @@
 package io.walrus.node.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.routing.ClientRequests;
 import io.walrus.node.routing.Router;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.Verb;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Joins the single entries that one socket read brought for the same topic into one append, and
- * gives each request its reply.
+ * gives each request its reply. For a topic with several partitions, it routes each PUT by its key
+ * and refuses the other appends.
  *
  * <p>Used on the session's event loop; results come on any thread and go back through {@code
  * onLoop}.
@@ -41,6 +52,10 @@ final class AppendBatcher {
     private record Destination(String topic, int segment, long producer, long topicId) {
         static Destination of(String topic, int segment) {
             return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0);
+        }
+
+        Destination in(String storedName) {
+            return new Destination(storedName, segment, producer, topicId);
         }
     }
 
@@ -65,15 +80,24 @@ final class AppendBatcher {
         for (int i = 0; i < requests.size(); i++) {
             Request request = requests.get(i);
             if (request instanceof Command.Put put) {
-                add(Destination.of(put.topic(), 0), put.payload(), false, i);
+                add(Destination.of(put.topic(), 0), put.payload(), Verb.PUT, i);
             } else if (request instanceof Command.Append append) {
-                add(Destination.of(append.topic(), 0), append.payload(), true, i);
+                add(Destination.of(append.topic(), 0), append.payload(), Verb.APPEND, i);
             } else if (request instanceof Command.AppendTo append) {
-                add(Destination.of(append.topic(), append.segment()), append.payload(), true, i);
+                add(
+                        Destination.of(append.topic(), append.segment()),
+                        append.payload(),
+                        Verb.APPENDTO,
+                        i);
             } else if (request instanceof Command.AppendBatch batch) {
-                sendAtomic(Destination.of(batch.topic(), 0), -1, batch.entries(), i);
+                sendAtomic(Destination.of(batch.topic(), 0), Verb.APPENDB, -1, batch.entries(), i);
             } else if (request instanceof Command.BatchTo batch) {
-                sendAtomic(Destination.of(batch.topic(), batch.segment()), -1, batch.entries(), i);
+                sendAtomic(
+                        Destination.of(batch.topic(), batch.segment()),
+                        Verb.BATCHTO,
+                        -1,
+                        batch.entries(),
+                        i);
             } else if (request instanceof Command.AppendNumbered numbered) {
                 addNumbered(numbered, 0, i);
             } else if (request instanceof PinnedCommand pinned
@@ -98,7 +122,7 @@ final class AppendBatcher {
         var to =
                 new Destination(numbered.topic(), numbered.segment(), numbered.producer(), topicId);
         if (numbered.entries().size() > 1) {
-            sendAtomic(to, numbered.sequence(), numbered.entries(), index);
+            sendAtomic(to, Verb.APPENDP, numbered.sequence(), numbered.entries(), index);
             return;
         }
         Batch before = open.get(to);
@@ -109,12 +133,12 @@ final class AppendBatcher {
         if (before == null) {
             open.put(to, new Batch(to, numbered.sequence()));
         }
-        add(to, numbered.entries().get(0), true, index);
+        add(to, numbered.entries().get(0), Verb.APPENDP, index);
     }
 
-    private void add(Destination to, Buffer payload, boolean asksPlace, int index) {
+    private void add(Destination to, Buffer payload, Verb verb, int index) {
         Batch batch = open.computeIfAbsent(to, there -> new Batch(there, -1));
-        batch.add(payload, index, asksPlace);
+        batch.add(Payloads.copyOf(payload), index, verb);
         if (batch.payloads.size() == ENTRIES_MAX) {
             open.remove(to).send();
         }
@@ -126,13 +150,14 @@ final class AppendBatcher {
     }
 
     /** Sends the entries of one request, which stay together, behind those that came before it. */
-    private void sendAtomic(Destination to, long sequence, List<Buffer> payloads, int index) {
+    private void sendAtomic(
+            Destination to, Verb verb, long sequence, List<Buffer> payloads, int index) {
         sendAll();
-        router.append(
+        sendWhole(
                 to.topic(),
+                verb,
                 request(to, sequence, payloads.stream().map(Payloads::copyOf).toList(), true),
-                (count, result) ->
-                        onLoop.accept(() -> settle.settle(index, replyOf(result, 0, true))));
+                index);
     }
 
     private void sendRecords(RecordCommand.Append append, long topicId, int index) {
@@ -142,11 +167,51 @@ final class AppendBatcher {
                         ? ProducerSequence.NONE
                         : new ProducerSequence(append.producer(), append.sequence());
         List<ByteBuffer> records = append.entries().stream().map(Payloads::copyOf).toList();
-        router.append(
+        sendWhole(
                 append.topic(),
+                Verb.APPENDR,
                 new AppendRequest(records, true, isPeer, append.segment(), first, topicId, true),
-                (count, result) ->
-                        onLoop.accept(() -> settle.settle(index, replyOf(result, 0, true))));
+                index);
+    }
+
+    private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {
+        Consumer<Reply> answer = reply -> onLoop.accept(() -> settle.settle(index, reply));
+        resolve(
+                topic,
+                answer,
+                partitions -> {
+                    if (partitions > 1) {
+                        answer.accept(Partition.refusal(verb, topic, partitions));
+                    } else {
+                        router.append(
+                                ClientRequests.storedName(topic),
+                                request,
+                                (count, result) -> answer.accept(replyOf(result, 0, true)));
+                    }
+                });
+    }
+
+    /** Reports how many partitions a name stands for, in the order of the calls for that name. */
+    private void resolve(String topic, Consumer<Reply> refused, IntConsumer partitions) {
+        if (isPeer || TopicName.hasPartition(topic)) {
+            partitions.accept(1);
+        } else {
+            router.clients().withPartitionCount(topic, refused, partitions);
+        }
+    }
+
+    /** The key of the envelope that earlier clients write, or null if the payload is not one. */
+    private static @Nullable Buffer keyOf(ByteBuffer payload) {
+        if (!payload.hasRemaining() || payload.get(payload.position()) != '{') {
+            return null;
+        }
+        Buffer copy =
+                Buffer.buffer(payload.remaining())
+                        .appendBytes(
+                                payload.array(),
+                                payload.arrayOffset() + payload.position(),
+                                payload.remaining());
+        return KeyedEntry.keyOf(TopicRecord.of(copy));
     }
 
     /** A client that numbers its entries may ask any node; one that does not asks the leader. */
@@ -178,7 +243,7 @@ final class AppendBatcher {
 
         private final List<ByteBuffer> payloads = new ArrayList<>();
         private final List<Integer> indexes = new ArrayList<>();
-        private final List<Boolean> asksPlace = new ArrayList<>();
+        private final List<Verb> verbs = new ArrayList<>();
 
         /** How many have their result; used on the event loop only. */
         private int settled;
@@ -188,15 +253,58 @@ final class AppendBatcher {
             this.sequence = sequence;
         }
 
-        void add(Buffer payload, int index, boolean wantsPlace) {
-            payloads.add(Payloads.copyOf(payload));
+        void add(ByteBuffer payload, int index, Verb verb) {
+            payloads.add(payload);
             indexes.add(index);
-            asksPlace.add(wantsPlace);
+            verbs.add(verb);
         }
 
         void send() {
-            router.append(
+            resolve(
                     to.topic(),
+                    refusal ->
+                            onLoop.accept(
+                                    () -> indexes.forEach(index -> settle.settle(index, refusal))),
+                    partitions -> {
+                        if (partitions > 1) {
+                            spread(partitions);
+                        } else {
+                            sendToPartition();
+                        }
+                    });
+        }
+
+        /** Entries without a key stay together, and the next batch goes to the next partition. */
+        private void spread(int partitions) {
+            int withoutKey = -1;
+            var batches = new TreeMap<Integer, Batch>();
+            for (int i = 0; i < payloads.size(); i++) {
+                int index = indexes.get(i);
+                if (verbs.get(i) != Verb.PUT) {
+                    Reply refusal = Partition.refusal(verbs.get(i), to.topic(), partitions);
+                    onLoop.accept(() -> settle.settle(index, refusal));
+                    continue;
+                }
+                Buffer key = keyOf(payloads.get(i));
+                if (key == null && withoutKey < 0) {
+                    withoutKey = router.clients().nextPartition(to.topic(), partitions);
+                }
+                batches.computeIfAbsent(
+                                key == null ? withoutKey : Partitioner.ofKey(key, partitions),
+                                partition ->
+                                        new Batch(
+                                                to.in(
+                                                        new Partition(to.topic(), partition)
+                                                                .storedName()),
+                                                -1))
+                        .add(payloads.get(i), index, Verb.PUT);
+            }
+            batches.values().forEach(Batch::sendToPartition);
+        }
+
+        private void sendToPartition() {
+            router.append(
+                    ClientRequests.storedName(to.topic()),
                     request(to, sequence, payloads, false),
                     (count, result) -> onLoop.accept(() -> settleNext(count, result)));
         }
@@ -204,7 +312,7 @@ final class AppendBatcher {
         private void settleNext(int count, AppendResult result) {
             for (int i = 0; i < count; i++) {
                 int at = settled++;
-                settle.settle(indexes.get(at), replyOf(result, i, asksPlace.get(at)));
+                settle.settle(indexes.get(at), replyOf(result, i, verbs.get(at) != Verb.PUT));
             }
         }
     }

@@ -2,9 +2,11 @@ package io.walrus.node.protocol;
 
 import io.vertx.core.Context;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.NodeReports;
+import io.walrus.node.routing.ClientRequests;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.NodeMemory;
@@ -13,6 +15,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,6 +140,14 @@ final class RequestDispatcher {
                             ErrorCode.BAD_TOPIC,
                             "topics named __group.<number>.<name> are reserved for the state of groups; use the 'walrus group' commands, or GROUP and GROUPSET"));
         }
+        if (!isPeer && changesOffsetsTopic(command)) {
+            return Optional.of(
+                    new Reply.Err(
+                            ErrorCode.BAD_TOPIC,
+                            "the topic "
+                                    + OffsetsTopic.NAME
+                                    + " is reserved for the committed offsets of Kafka consumer groups; choose another name"));
+        }
         return command.verb().access() == Verb.Access.NODES && !isPeer
                 ? Optional.of(
                         new Reply.Err(
@@ -150,6 +161,14 @@ final class RequestDispatcher {
         return command instanceof Command.OnTopic on
                 && command.verb().effect() != Verb.Effect.NONE
                 && GroupTopic.isOne(on.topic());
+    }
+
+    /** Deleting it is allowed, because that is the only way out if one of its segments is lost. */
+    private static boolean changesOffsetsTopic(Command command) {
+        return command instanceof Command.OnTopic on
+                && OffsetsTopic.isOne(on.topic())
+                && command.verb().effect() != Verb.Effect.NONE
+                && command.verb() != Verb.DELETE;
     }
 
     private void begin(
@@ -199,7 +218,7 @@ final class RequestDispatcher {
         }
         var command = (Command) request;
         switch (command.verb()) {
-            case REGISTER -> router.register(((Command.Register) command).topic(), answer);
+            case REGISTER -> register(((Command.Register) command).topic(), answer);
             case STATE -> state(((Command.State) command).topic(), answer);
             case METRICS -> answer.accept(new Reply.Json(reports.metrics()));
             case TOPICS -> answer.accept(new Reply.Json(reports.topics(gate.visible())));
@@ -225,13 +244,31 @@ final class RequestDispatcher {
             case FACTOR -> router.setReplicas((Command.Factor) command, answer);
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
-            default -> router.ask((Command.OnTopic) command, isPeer, () -> !isLeft, answer);
+            default -> route((Command.OnTopic) command, answer);
+        }
+    }
+
+    private void route(Command.OnTopic command, Consumer<Reply> answer) {
+        if (isPeer) {
+            router.ask(command, true, () -> !isLeft, answer);
+        } else {
+            router.clients().ask(command, () -> !isLeft, answer);
+        }
+    }
+
+    /** A partition cannot be created by its name, but it is no error if it exists. */
+    private void register(String topic, Consumer<Reply> answer) {
+        if (TopicName.hasPartition(topic)) {
+            router.whenKnown(
+                    ClientRequests.storedName(topic), answer, () -> answer.accept(Reply.ok()));
+        } else {
+            router.register(topic, answer);
         }
     }
 
     private void state(String topic, Consumer<Reply> answer) {
         router.whenKnown(
-                topic,
+                ClientRequests.storedName(topic),
                 answer,
                 () ->
                         answer.accept(

@@ -22,23 +22,31 @@ public final class Readers {
     /** Nor this one, which is that of all groups together. */
     private static final String GROUPS = "(groups)";
 
+    /** Nor this one, which stands for the slowest Kafka consumer group. */
+    private static final String CONSUMER_GROUPS = "(Kafka consumer groups)";
+
     private final Function<StoredTopic, CompletionStage<CursorPosition>> sharedCursor;
     private final Function<TopicMetadata, CompletionStage<List<CursorPosition>>> groups;
+    private final Function<TopicMetadata, CompletionStage<List<CursorPosition>>> commits;
 
     /**
      * @param sharedCursor where the shared cursor stands, on the node that owns it
      * @param groups the first entry that each group of a topic has still to do
+     * @param commits the offset that each Kafka consumer group has committed in a partition
      */
     public Readers(
             Function<StoredTopic, CompletionStage<CursorPosition>> sharedCursor,
-            Function<TopicMetadata, CompletionStage<List<CursorPosition>>> groups) {
+            Function<TopicMetadata, CompletionStage<List<CursorPosition>>> groups,
+            Function<TopicMetadata, CompletionStage<List<CursorPosition>>> commits) {
+        this.commits = commits;
         this.sharedCursor = sharedCursor;
         this.groups = groups;
     }
 
     /**
-     * By name: the named cursors, the shared one once it was used, and the slowest group. Fails if
-     * a position cannot be told: then nothing may be removed that somebody might want.
+     * By name: the named cursors, the shared one once it was used, and the slowest group of each
+     * protocol. Fails if a position cannot be told: then nothing may be removed that somebody might
+     * want.
      */
     CompletionStage<Map<String, CursorPosition>> positions(TopicMetadata topic) {
         var positions = new TreeMap<String, CursorPosition>(topic.namedCursors());
@@ -54,6 +62,14 @@ public final class Readers {
                                     .min(Comparator.naturalOrder())
                                     .ifPresent(first -> positions.put(GROUPS, first));
                             return positions;
+                        })
+                .thenCombine(
+                        commits.apply(topic),
+                        (all, committed) -> {
+                            committed.stream()
+                                    .min(Comparator.naturalOrder())
+                                    .ifPresent(first -> all.put(CONSUMER_GROUPS, first));
+                            return all;
                         });
     }
 }

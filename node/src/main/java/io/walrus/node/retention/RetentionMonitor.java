@@ -2,7 +2,6 @@ package io.walrus.node.retention;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
@@ -13,6 +12,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import java.util.Collections;
@@ -42,6 +42,7 @@ public final class RetentionMonitor {
     private final NodeSurvey survey;
     private final FutureDates futureDates;
     private final Scheduler scheduler;
+    private final TrimmedSegments trimmed;
 
     /**
      * For each segment that is to be removed because of a full disk, the earliest time to do it.
@@ -68,6 +69,7 @@ public final class RetentionMonitor {
         this.readers = readers;
         this.rollover = rollover;
         this.survey = survey;
+        this.trimmed = new TrimmedSegments(self, metadata, sizes, rollover, scheduler);
         this.futureDates = new FutureDates(survey.clock());
     }
 
@@ -114,11 +116,20 @@ public final class RetentionMonitor {
         survey.tick();
     }
 
-    /** The state of a group is kept by its coordinator. */
+    /** Starts to remove the segments that a trim has emptied. */
+    public void freeTrimmed(StoredTopic topic) {
+        var unused = trimmed.free(topic);
+    }
+
+    /** The coordinators of groups remove the old segments of internal topics themselves. */
     private boolean isDue(TopicMetadata topic) {
-        return !GroupTopic.isOne(topic.name())
-                && !metadata.view().retentionOf(topic).equals(RetentionRule.EVERYTHING)
+        return !topic.isInternal()
+                && (hasRule(topic) || TrimmedSegments.hasAny(topic))
                 && topic.openSegment().filter(self::opened).isPresent();
+    }
+
+    private boolean hasRule(TopicMetadata topic) {
+        return !metadata.view().retentionOf(topic).equals(RetentionRule.EVERYTHING);
     }
 
     private CompletionStage<Void> applyNext() {
@@ -132,7 +143,12 @@ public final class RetentionMonitor {
         if (due.hasNext()) {
             rounds.request();
         }
-        return apply(topic);
+        return trimmed.free(StoredTopic.of(topic))
+                .thenCompose(
+                        freed ->
+                                hasRule(topic)
+                                        ? apply(topic)
+                                        : CompletableFuture.completedStage(null));
     }
 
     private CompletionStage<Void> apply(TopicMetadata topic) {

@@ -113,7 +113,11 @@ public final class DataPlane {
                         store.clock()::latestMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);
-        var readers = new Readers(cursors::position, router::groupPositions);
+        var readers =
+                new Readers(
+                        cursors::position,
+                        router::groupPositions,
+                        new CommittedPositions(router, metadata)::of);
         this.survey =
                 new NodeSurvey(self.nodeId(), metadata, store, peers, liveNodes, store.clock());
         var retention =

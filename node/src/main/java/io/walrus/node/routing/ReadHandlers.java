@@ -43,6 +43,9 @@ final class ReadHandlers {
     }
 
     void fetch(TopicMetadata topic, Command.Fetch fetch, RoutedRequest request) {
+        if (refusesTrimmed(topic, fetch.segment(), fetch.offset(), request)) {
+            return;
+        }
         forwarder.toHolder(
                 request,
                 topic,
@@ -51,6 +54,22 @@ final class ReadHandlers {
                 segment ->
                         store.read(segment, fetch.offset(), 1, 1)
                                 .thenApply(entries -> fetched(fetch, entries)));
+    }
+
+    /** Answers a request for an entry that is still stored, but lies before the start offset. */
+    private static boolean refusesTrimmed(
+            TopicMetadata topic, int segment, long offset, RoutedRequest request) {
+        var place = new CursorPosition(segment, offset);
+        if (topic.isRemoved(segment) || place.compareTo(topic.beginning()) >= 0) {
+            return false;
+        }
+        request.answer()
+                .accept(
+                        new Reply.Err(
+                                ErrorCode.GONE,
+                                "the entry at %s of %s was trimmed; the oldest remaining entry is at %s"
+                                        .formatted(place, topic.name(), topic.beginning())));
+        return true;
     }
 
     private static Reply fetched(Command.Fetch fetch, List<Buffer> entries) {
@@ -115,6 +134,9 @@ final class ReadHandlers {
     }
 
     void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
+        if (refusesTrimmed(topic, read.segment(), read.offset(), request)) {
+            return;
+        }
         forwarder.toHolder(
                 request,
                 topic,

@@ -87,8 +87,7 @@ final class RequestHandlers {
         on(RecordCommand.Locate.class, offsets::locate);
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);
-        on(RecordCommand.Trim.class, RequestHandlers::refuse);
-        on(RecordCommand.Partitions.class, RequestHandlers::refuse);
+
         on(RecordCommand.Commits.class, RequestHandlers::refuse);
 
         var bounds = new CursorBounds(reads::endOf);
@@ -109,7 +108,8 @@ final class RequestHandlers {
         on(Command.Commit.class, (topic, it, request) -> named.commit(topic, it, to(request)));
         on(Command.Seek.class, (topic, it, request) -> named.seek(topic, it, to(request)));
 
-        var topics = new TopicHandlers(forwarder, store, rollover, changes);
+        var topics = new TopicHandlers(forwarder, metadata, store, rollover, changes, clockNanos);
+        on(RecordCommand.Partitions.class, (topic, it, request) -> setPartitions(it, request));
         on(Command.Roll.class, topics::roll);
         on(Command.Reads.class, topics::setReads);
         on(Command.Delete.class, topics::delete);
@@ -117,7 +117,8 @@ final class RequestHandlers {
                 Command.Replicas.class,
                 (topic, set, request) -> changes.setReplicas(topic, set, to(request)));
 
-        var keeping = new RetentionHandlers(forwarder, metadata, retention);
+        var keeping = new RetentionHandlers(forwarder, metadata, retention, offsets);
+        on(RecordCommand.Trim.class, keeping::trim);
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
         on(Command.Sizes.class, (topic, it, request) -> sizes.answer(topic, plain(request)));
@@ -240,6 +241,9 @@ final class RequestHandlers {
             request.answer().accept(Reply.empty());
         } else if (command instanceof Command.Register) {
             changes.register(command.topic(), to(request));
+        } else if (command instanceof RecordCommand.Partitions parts
+                && request.pin().topicId() == 0) {
+            setPartitions(parts, request);
         } else if (topic.isEmpty()) {
             request.answer().accept(Reply.Err.unknownTopic(command.topic()));
         } else if (Math.max(request.pin().topicId(), request.pin().groupId()) > view.version()) {
@@ -252,6 +256,10 @@ final class RequestHandlers {
             steps.getOrDefault(command.getClass(), RequestHandlers::refuse)
                     .take(topic.get(), command, request.forTopic(topic.get().id()));
         }
+    }
+
+    private void setPartitions(RecordCommand.Partitions parts, RoutedRequest request) {
+        changes.admin().setPartitions(parts.topic(), parts.count()).thenAccept(to(request));
     }
 
     /** An id is the version of the metadata that created its topic, so this node is behind. */

@@ -2,29 +2,40 @@ package io.walrus.node.routing;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TrimPoint;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.RetentionPlan;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Sets how much of a topic is kept, and tells what a rule would remove. */
+/** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */
 final class RetentionHandlers {
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
     private final RetentionMonitor monitor;
+    private final OffsetHandlers offsets;
 
     RetentionHandlers(
-            RequestForwarder forwarder, MetadataService metadata, RetentionMonitor monitor) {
+            RequestForwarder forwarder,
+            MetadataService metadata,
+            RetentionMonitor monitor,
+            OffsetHandlers offsets) {
+        this.offsets = offsets;
         this.forwarder = forwarder;
         this.metadata = metadata;
         this.monitor = monitor;
@@ -63,6 +74,45 @@ final class RetentionHandlers {
 
     private static RetentionRule rule(Retention asked) {
         return new RetentionRule(asked.ageMillis(), asked.bytes(), asked.entries(), asked.unread());
+    }
+
+    /** Runs on the leader, which knows where the partition ends and frees the space afterwards. */
+    void trim(TopicMetadata topic, RecordCommand.Trim trim, RoutedRequest request) {
+        var locate = new RecordCommand.Locate(topic.name(), trim.topicOffset());
+        forwarder.toLeader(
+                request,
+                topic,
+                () ->
+                        offsets.locate(
+                                topic,
+                                locate,
+                                request.with(
+                                        locate, found -> trimAt(topic, trim, found, request))));
+    }
+
+    private void trimAt(
+            TopicMetadata topic, RecordCommand.Trim trim, Reply found, RoutedRequest request) {
+        if (!(found instanceof Reply.Place place)) {
+            boolean isTrimmed = found instanceof Reply.Err err && err.code() == ErrorCode.GONE;
+            forwarder.answer(request, isTrimmed ? Reply.ok() : found);
+            return;
+        }
+        var start =
+                new TrimPoint(
+                        trim.topicOffset(), new CursorPosition(place.segment(), place.offset()));
+        metadata.propose(new PartitionCommand.Trim(topic.name(), topic.id(), start))
+                .thenAccept(
+                        outcome -> {
+                            if (outcome.isApplied()) {
+                                monitor.freeTrimmed(StoredTopic.of(topic));
+                            }
+                            forwarder.answer(
+                                    request,
+                                    outcome.isApplied()
+                                            ? Reply.ok()
+                                            : Refusals.ofNewFeature(
+                                                    outcome, "it is safe to repeat the request"));
+                        });
     }
 
     /** Asks the leader, which knows the shared cursor and the open segment. */

@@ -52,6 +52,11 @@ record RoutedRequest(
                 answer);
     }
 
+    /** A request of this node that is tried once, and waits for no leader. */
+    static RoutedRequest once(Command.OnTopic command, long nowNanos, Consumer<Reply> answer) {
+        return new RoutedRequest(command, false, nowNanos, () -> true, answer);
+    }
+
     /** The same request after this node has found its topic. */
     RoutedRequest forTopic(long topicId) {
         var found = new Pin(pin.topicId(), pin.groupId(), topicId);

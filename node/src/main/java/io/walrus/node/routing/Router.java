@@ -10,6 +10,7 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,9 @@ import java.util.function.Supplier;
  * one caller to one topic keep their order, also across a rollover. A request that another node
  * forwarded is never forwarded again. A request waits for a leader up to the RPC time-out and is
  * then refused with nothing stored.
+ *
+ * <p>A name is the stored name of one partition. {@link ClientRequests} translates the names of
+ * clients.
  */
 public final class Router {
 
@@ -41,6 +45,7 @@ public final class Router {
     private final Supplier<RequestHandlers> handlers;
     private final long rpcNanos;
     private final Scheduler clock;
+    private final ClientRequests clients;
 
     /**
      * @param handlers created later, because groups send their own requests through this router
@@ -59,6 +64,17 @@ public final class Router {
         this.handlers = handlers;
         this.rpcNanos = TimeUnit.MILLISECONDS.toNanos(options.rpcTimeoutMillis());
         this.clock = clock;
+        this.clients = new ClientRequests(this, metadata);
+    }
+
+    /** Returns the entry point for requests that name topics as clients do. */
+    public ClientRequests clients() {
+        return clients;
+    }
+
+    /** Returns the service that creates topics with partitions and settings. */
+    public TopicAdmin topics() {
+        return changes.admin();
     }
 
     /**
@@ -110,10 +126,8 @@ public final class Router {
             List<Command.OnTopic> commands,
             BooleanSupplier isConnected,
             ObjIntConsumer<Reply> answers) {
-        long deadline = deadlineNanos(false);
         BiConsumer<Command.OnTopic, Consumer<Reply>> cursor =
-                (command, answer) ->
-                        ask(new RoutedRequest(command, false, deadline, isConnected, answer));
+                (command, answer) -> clients.ask(command, isConnected, answer);
         var readsByTopic = new LinkedHashMap<String, OrderedReads>();
         for (int i = 0; i < commands.size(); i++) {
             Command.OnTopic command = commands.get(i);
@@ -125,7 +139,12 @@ public final class Router {
     }
 
     private void ask(RoutedRequest request) {
-        whenKnown(request.command().topic(), request.answer(), () -> handlers.get().run(request));
+        if (request.command() instanceof RecordCommand.Partitions && request.pin().topicId() == 0) {
+            handlers.get().run(request);
+        } else {
+            whenKnown(
+                    request.command().topic(), request.answer(), () -> handlers.get().run(request));
+        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * Finds the first position of a topic at or after a time: a binary search over the segments, whose
  * times rise, and then a search on the node that holds the segment. Any thread; nothing blocks.
  *
- * <p>Lost segments are skipped.
+ * <p>Lost segments and trimmed entries are skipped.
  */
 final class TimeSearch {
 
@@ -36,11 +37,21 @@ final class TimeSearch {
     /** Completes with a {@link Reply.Place}; fails as a question of {@code asked} does. */
     static CompletionStage<Reply> find(ClusterMetadata view, TopicMetadata topic, Asked asked) {
         SegmentMetadata last = topic.lastSegment();
+        CursorPosition start = topic.beginning();
+        Asked untrimmed =
+                segment ->
+                        asked.offsetIn(segment)
+                                .thenApply(
+                                        offset ->
+                                                segment.number() == start.segment()
+                                                        ? Math.max(offset, start.offset())
+                                                        : offset);
         List<SegmentMetadata> held =
                 topic.segments().stream()
+                        .filter(segment -> segment.number() >= start.segment())
                         .filter(segment -> segment == last || !segment.isLost(view))
                         .toList();
-        return new TimeSearch(topic.name(), held, asked).between(0, held.size() - 1);
+        return new TimeSearch(topic.name(), held, untrimmed).between(0, held.size() - 1);
     }
 
     /** No segment in front of the range has it; the last one of the range does, or none. */

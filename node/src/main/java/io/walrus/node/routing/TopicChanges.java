@@ -19,11 +19,14 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -58,6 +61,10 @@ final class TopicChanges {
         this.liveNodes = liveNodes;
     }
 
+    TopicAdmin admin() {
+        return new TopicAdmin(metadata, liveNodes, this);
+    }
+
     /**
      * Creates a topic; succeeds if it exists. A topic that this node still shows may just have been
      * deleted on another one, so the node first catches up with the metadata.
@@ -84,36 +91,60 @@ final class TopicChanges {
      * The limit is checked against the metadata on this node, so topics that are created at the
      * same moment may exceed it.
      */
-    private void create(String topic, Consumer<Reply> answer) {
+    Optional<Reply.Err> refusalToAdd(int partitions) {
         int count = metadata.view().topics().size();
-        if (count >= topicsMax) {
-            answer.accept(
+        if (partitions > topicsMax - count) {
+            String counted =
+                    partitions == 1
+                            ? ""
+                            : ", which leaves no room for %d partitions, as each counts as a topic"
+                                    .formatted(partitions);
+            return Optional.of(
                     new Reply.Err(
                             ErrorCode.AT_LIMIT,
-                            ("the cluster has %d topics and this node's limit is %d; delete some topics, or restart the node with a higher --topics-max")
-                                    .formatted(count, topicsMax)));
-            return;
+                            "the cluster has %d topics and this node's limit is %d%s; delete some topics, or restart the node with a higher --topics-max"
+                                    .formatted(count, topicsMax, counted)));
         }
-        if (liveNodes.get().isEmpty()) {
-            answer.accept(new Reply.Err(ErrorCode.NO_LEADER, "no node is live yet; try again"));
-            return;
-        }
-        NextLeader.chosen(metadata, () -> createOnce(topic))
-                .thenAccept(outcome -> answer.accept(registered(topic, outcome)));
+        return liveNodes.get().isEmpty()
+                ? Optional.of(new Reply.Err(ErrorCode.NO_LEADER, "no node is live yet; try again"))
+                : Optional.empty();
     }
 
-    private CompletionStage<Outcome> createOnce(String topic) {
+    private void create(String topic, Consumer<Reply> answer) {
+
+        refusalToAdd(1)
+                .ifPresentOrElse(
+                        answer,
+                        () ->
+                                proposeWithLeader(leader -> creation(topic, leader))
+                                        .thenAccept(
+                                                outcome ->
+                                                        answer.accept(registered(topic, outcome))));
+    }
+
+    private MetadataCommand creation(String topic, int leader) {
+        ClusterMetadata view = metadata.view();
+        Placement placement =
+                ReplicaPlacement.first(
+                        view, view.inheritedReplicas(topic), leader, liveNodes.get());
+        return new MetadataCommand.CreateTopic(topic, placement);
+    }
+
+    /**
+     * Proposes the command that the next leader in rotation gives, and chooses again if it drains.
+     */
+    CompletionStage<Outcome> proposeWithLeader(IntFunction<MetadataCommand> command) {
+        return NextLeader.chosen(metadata, () -> createOnce(command));
+    }
+
+    private CompletionStage<Outcome> createOnce(IntFunction<MetadataCommand> command) {
         OptionalInt leader = beginCreation();
         if (leader.isEmpty()) {
             return CompletableFuture.completedStage(
                     new Outcome.Refused(
                             RefusalCode.NO_LEADER, "a node that accepts new topics", "none"));
         }
-        ClusterMetadata view = metadata.view();
-        Placement placement =
-                ReplicaPlacement.first(
-                        view, view.inheritedReplicas(topic), leader.getAsInt(), liveNodes.get());
-        return metadata.propose(new MetadataCommand.CreateTopic(topic, placement))
+        return metadata.propose(command.apply(leader.getAsInt()))
                 .thenApply(
                         outcome -> {
                             endCreation();
@@ -140,11 +171,13 @@ final class TopicChanges {
     }
 
     private Reply registered(String topic, Outcome outcome) {
-        return outcome.isApplied() || isKnown(topic)
-                ? Reply.ok()
-                : Refusals.of(
-                        outcome,
-                        "the topic may have been created, and it is safe to repeat the request");
+        String ifUnknown = "the topic may have been created, and it is safe to repeat the request";
+        if (outcome.isApplied() || isKnown(topic)) {
+            return Reply.ok();
+        }
+        return topic.length() > TopicName.SHORT_LENGTH_MAX
+                ? Refusals.ofNewFeature(outcome, ifUnknown)
+                : Refusals.of(outcome, ifUnknown);
     }
 
     /** Deletes this topic, and not a later one of the same name. */

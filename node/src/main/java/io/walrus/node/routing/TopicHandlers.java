@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
@@ -7,20 +8,30 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 /** Rolls over, configures and deletes topics. */
 final class TopicHandlers {
 
     private final RequestForwarder forwarder;
+    private final MetadataService metadata;
     private final SegmentStore store;
     private final Rollover rollover;
     private final TopicChanges changes;
+    private final LongSupplier clockNanos;
 
     TopicHandlers(
             RequestForwarder forwarder,
+            MetadataService metadata,
             SegmentStore store,
             Rollover rollover,
-            TopicChanges changes) {
+            TopicChanges changes,
+            LongSupplier clockNanos) {
+        this.metadata = metadata;
+        this.clockNanos = clockNanos;
         this.forwarder = forwarder;
         this.store = store;
         this.rollover = rollover;
@@ -57,9 +68,45 @@ final class TopicHandlers {
      * further append.
      */
     void delete(TopicMetadata topic, Command.Delete delete, RoutedRequest request) {
-        forwarder.toLeader(
-                request,
+        forwarder.toLeader(request, topic, () -> deleteHere(topic, request));
+    }
+
+    private void deleteHere(TopicMetadata topic, RoutedRequest request) {
+        List<TopicMetadata> partitions = metadata.view().partitionsOf(topic.name());
+        changes.delete(
                 topic,
-                () -> changes.delete(topic, reply -> forwarder.answer(request, reply)));
+                reply -> {
+                    if (reply instanceof Reply.Ok && partitions.size() > 1) {
+                        updateLeaders(partitions, request);
+                    } else {
+                        forwarder.answer(request, reply);
+                    }
+                });
+    }
+
+    /**
+     * Replies once the leaders of the other partitions have seen the deletion or are found to be
+     * down, so that they too acknowledge no further append. CURSORS makes a node catch up with the
+     * metadata.
+     */
+    private void updateLeaders(List<TopicMetadata> partitions, RoutedRequest request) {
+        var byLeader = new TreeMap<Integer, TopicMetadata>();
+        partitions.forEach(
+                partition -> byLeader.put(partition.lastSegment().leaderNode(), partition));
+        var pending = new AtomicInteger(byLeader.size());
+        Runnable updated =
+                () -> {
+                    if (pending.decrementAndGet() == 0) {
+                        request.answer().accept(Reply.ok());
+                    }
+                };
+        for (TopicMetadata partition : byLeader.values()) {
+            RoutedRequest probe =
+                    RoutedRequest.once(
+                            new Command.Cursors(partition.name()),
+                            clockNanos.getAsLong(),
+                            reply -> updated.run());
+            forwarder.toLeader(probe, partition, updated);
+        }
     }
 }

@@ -2,7 +2,9 @@ package io.walrus.node.routing;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
@@ -93,11 +95,20 @@ final class TopicLookup {
     /** The error for a topic that does not exist, or of which this node cannot tell. */
     static Reply.Err refusal(Answer answer, String topic) {
         return answer == Answer.DOES_NOT_EXIST
-                ? Reply.Err.unknownTopic(topic)
+                ? unknown(topic)
                 : new Reply.Err(
                         ErrorCode.NO_LEADER,
                         "this node does not know topic "
                                 + topic
                                 + " and cannot reach the cluster to look it up; try again");
+    }
+
+    private static Reply.Err unknown(String topic) {
+        return TopicName.hasPartition(topic)
+                ? new Reply.Err(
+                        ErrorCode.NO_TOPIC,
+                        "unknown topic or partition %s; STATE %s reports the number of partitions, which are numbered from 0"
+                                .formatted(topic, Partition.of(topic).topic()))
+                : Reply.Err.unknownTopic(topic);
     }
 }

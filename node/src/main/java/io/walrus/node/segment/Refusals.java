@@ -1,6 +1,7 @@
 package io.walrus.node.segment;
 
 import io.walrus.metadata.Outcome;
+import io.walrus.metadata.RefusalCode;
 import io.walrus.node.storage.SegmentStateException;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -49,6 +50,16 @@ public final class Refusals {
         }
         return new Reply.Err(
                 ErrorCode.UNKNOWN, "the cluster did not respond in time; " + ifUnknown);
+    }
+
+    /**
+     * Like {@link #of(Outcome, String)}, but does not invite retries that must wait for an upgrade.
+     */
+    public static Reply.Err ofNewFeature(Outcome outcome, String ifUnknown) {
+        return outcome instanceof Outcome.Refused refused
+                        && refused.code() == RefusalCode.NODE_TOO_OLD
+                ? new Reply.Err(ErrorCode.UNSUPPORTED, refused.message())
+                : of(outcome, ifUnknown);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.storage;
 
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
 import java.util.Optional;
 
 /**
@@ -17,7 +18,7 @@ import java.util.Optional;
 final class SegmentStreams {
 
     /** The longest stream name: its kind, a topic, an id, a partition and a segment number. */
-    static final int NAME_LENGTH_MAX = 200;
+    static final int NAME_LENGTH_MAX = 2 + TopicName.LENGTH_MAX + 1 + 19 + 5 + 1 + 10;
 
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";

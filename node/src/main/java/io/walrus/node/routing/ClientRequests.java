@@ -1,0 +1,196 @@
+package io.walrus.node.routing;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Refusals;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
+import io.walrus.protocol.Verb;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * Translates the names that clients use into stored names. For a client, {@code orders} is a whole
+ * topic and {@code orders@0} is its first partition. For {@link Router} and everything below it,
+ * {@code orders} is that partition.
+ *
+ * <p>A request that names a topic with several partitions either covers all of them or is refused.
+ * Any thread may call; nothing blocks.
+ */
+public final class ClientRequests {
+
+    /** The metadata applies these to all partitions, so they cannot address a single one. */
+    private static final Set<Verb> TOPIC_WIDE =
+            EnumSet.of(Verb.DELETE, Verb.KEEP, Verb.REPLICAS, Verb.READS, Verb.PARTS);
+
+    private final Router router;
+    private final MetadataService metadata;
+    private final WholeTopics wholeTopics;
+    private final PartitionTurns appendTurns = new PartitionTurns();
+
+    ClientRequests(Router router, MetadataService metadata) {
+        this.router = router;
+        this.metadata = metadata;
+        this.wholeTopics = new WholeTopics(router, metadata);
+    }
+
+    /** Returns the stored name of the partition that a valid name addresses, or begins with. */
+    public static String storedName(String name) {
+        return name.endsWith("@0") ? name.substring(0, name.length() - 2) : name;
+    }
+
+    /**
+     * Reports the number of a topic's partitions, after asking the cluster if this node does not
+     * know the topic. Calls for one topic are answered in order.
+     */
+    public void withPartitionCount(
+            String topic, Consumer<? super Reply.Err> refused, IntConsumer count) {
+        router.whenKnown(topic, refused, () -> count.accept(partitionCount(topic)));
+    }
+
+    /** Returns the partition for the next entries that have no key. */
+    public int nextPartition(String topic, int partitions) {
+        return appendTurns.next(topic, partitions);
+    }
+
+    /** Answers a client's request other than an append, REGISTER or STATE. */
+    public void ask(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        if (sent.unpinned() instanceof GroupCommand.OfSettings set) {
+            checkDeadLetters(set.settings(), answer, () -> route(sent, isConnected, answer));
+        } else {
+            route(sent, isConnected, answer);
+        }
+    }
+
+    private void route(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        String name = sent.topic();
+        if (TopicName.hasPartition(name)) {
+            askPartition(sent, isConnected, answer);
+        } else if (TOPIC_WIDE.contains(sent.verb())) {
+            router.ask(sent, false, isConnected, answer);
+        } else if (sent instanceof PinnedCommand pinned
+                && pinned.topicId() > metadata.view().version()) {
+            // The client knows a later topic of that name, which may have other partitions.
+            var unused =
+                    metadata.catchUp()
+                            .thenAccept(
+                                    isUpToDate -> {
+                                        if (isUpToDate) {
+                                            askTopic(sent, isConnected, answer);
+                                        } else {
+                                            answer.accept(Refusals.unreachable());
+                                        }
+                                    });
+        } else {
+            router.whenKnown(name, answer, () -> askTopic(sent, isConnected, answer));
+        }
+    }
+
+    private void askPartition(
+            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        String name = sent.topic();
+        if (TOPIC_WIDE.contains(sent.verb())) {
+            answer.accept(
+                    new Reply.Err(
+                            ErrorCode.BAD_REQUEST,
+                            "%s applies to all partitions of a topic, so it must name %s, got %s"
+                                    .formatted(sent.verb(), Partition.of(name).topic(), name)));
+            return;
+        }
+        String stored = storedName(name);
+        router.ask(
+                stored.equals(name) ? sent : CommandParser.withTopic(sent, stored),
+                false,
+                isConnected,
+                answer);
+    }
+
+    private void askTopic(
+            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        TopicMetadata topic = metadata.view().topics().get(sent.topic());
+        if (topic == null || isForAnotherTopic(sent, topic)) {
+            router.ask(sent, false, isConnected, answer);
+        } else if (topic.partitions() > 1) {
+            wholeTopics.answer(sent, isConnected, answer);
+        } else if (sent.waitMillis() > 0) {
+            waitUnlessGrown(sent, isConnected, answer);
+        } else {
+            router.ask(sent, false, isConnected, answer);
+        }
+    }
+
+    /** The router refuses such a request, because its topic was deleted. */
+    private static boolean isForAnotherTopic(Command.OnTopic sent, TopicMetadata topic) {
+        return sent instanceof PinnedCommand pinned
+                && pinned.topicId() != 0
+                && pinned.topicId() != topic.id();
+    }
+
+    /** A long poll ends when its topic grows, since it would miss the entries of new partitions. */
+    private void waitUnlessGrown(
+            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        String topic = sent.topic();
+        router.ask(
+                sent,
+                false,
+                () -> isConnected.getAsBoolean() && partitionCount(topic) == 1,
+                reply -> {
+                    if (reply instanceof Reply.Empty && partitionCount(topic) > 1) {
+                        wholeTopics.answerGrown(sent, isConnected, answer);
+                    } else {
+                        answer.accept(reply);
+                    }
+                });
+    }
+
+    /**
+     * A group stores the name of its dead-letter topic, which every member must be able to read.
+     */
+    private void checkDeadLetters(GroupCommand.Set set, Consumer<Reply> answer, Runnable accepted) {
+        String name = set.deadLetters();
+        if (TopicName.hasPartition(name)
+                || OffsetsTopic.isOne(name)
+                || name.equals(Partition.of(set.topic()).topic())) {
+            answer.accept(
+                    new Reply.Err(
+                            ErrorCode.BAD_REQUEST,
+                            "the dead-letter topic must be a whole topic other than the source topic and %s, got %s"
+                                    .formatted(OffsetsTopic.NAME, name)));
+        } else if (name.length() <= TopicName.SHORT_LENGTH_MAX
+                || metadata.view().featureLevel() >= FeatureLevel.RECORDS) {
+            accepted.run();
+        } else {
+            var unused =
+                    metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECORDS))
+                            .thenAccept(
+                                    outcome -> {
+                                        if (outcome.isApplied()) {
+                                            accepted.run();
+                                        } else {
+                                            answer.accept(
+                                                    Refusals.ofNewFeature(
+                                                            outcome,
+                                                            "it is safe to repeat the request"));
+                                        }
+                                    });
+        }
+    }
+
+    /** A deleted topic counts as one partition, whose requests the router refuses. */
+    private int partitionCount(String name) {
+        TopicMetadata topic = metadata.view().topics().get(name);
+        return topic == null ? 1 : topic.partitions();
+    }
+}
