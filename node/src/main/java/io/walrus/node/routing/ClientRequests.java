@@ -3,7 +3,6 @@ package io.walrus.node.routing;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.Command;
@@ -120,7 +119,9 @@ public final class ClientRequests {
     private void askTopic(
             Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
         TopicMetadata topic = metadata.view().topics().get(sent.topic());
-        if (topic == null || isForAnotherTopic(sent, topic)) {
+        if (topic == null) {
+            answer.accept(Reply.Err.unknownTopic(sent.topic()));
+        } else if (isForAnotherTopic(sent, topic)) {
             router.ask(sent, false, isConnected, answer);
         } else if (topic.partitions() > 1) {
             wholeTopics.answer(sent, isConnected, answer);
@@ -160,14 +161,11 @@ public final class ClientRequests {
      */
     private void checkDeadLetters(GroupCommand.Set set, Consumer<Reply> answer, Runnable accepted) {
         String name = set.deadLetters();
-        if (TopicName.hasPartition(name)
-                || OffsetsTopic.isOne(name)
-                || name.equals(Partition.of(set.topic()).topic())) {
+        if (name.equals(Partition.of(set.topic()).topic())) {
             answer.accept(
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
-                            "the dead-letter topic must be a whole topic other than the source topic and %s, got %s"
-                                    .formatted(OffsetsTopic.NAME, name)));
+                            "the dead-letter topic must not be the source topic, got " + name));
         } else if (name.length() <= TopicName.SHORT_LENGTH_MAX
                 || metadata.view().featureLevel() >= FeatureLevel.RECORDS) {
             accepted.run();

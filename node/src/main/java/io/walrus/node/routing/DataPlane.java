@@ -7,6 +7,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.GroupMemory;
@@ -52,6 +53,7 @@ public final class DataPlane {
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
     private final Groups groups;
+    private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
     private final RequestHandlers handlers;
     private final Router router;
@@ -100,11 +102,14 @@ public final class DataPlane {
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
+        var groupNode = new GroupNode(router, metadata, rollover, cursors, reads, gate);
+        this.committedOffsets =
+                new CommittedOffsets(self, metadata, groupNode, liveNodes, clockNanos);
         this.groups =
                 new Groups(
                         self,
                         metadata,
-                        new GroupNode(router, metadata, rollover, cursors, reads, gate),
+                        groupNode,
                         new GroupMemory(
                                 memory.budget(NodeMemory.Use.READ_AHEAD),
                                 Runtime.getRuntime().maxMemory() / 4,
@@ -145,6 +150,7 @@ public final class DataPlane {
                         longPolls,
                         watches,
                         groups,
+                        committedOffsets,
                         replication.requests(),
                         sizes,
                         retention,
@@ -170,7 +176,13 @@ public final class DataPlane {
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover)),
                         new Maintenance.Requests(
-                                appends, handlers, longPolls, recordReads, cursors, groups));
+                                appends,
+                                handlers,
+                                longPolls,
+                                recordReads,
+                                cursors,
+                                groups,
+                                committedOffsets));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.agreedCount(this::countOf);
@@ -201,6 +213,11 @@ public final class DataPlane {
     /** The groups whose coordinator this node is. */
     public Groups groups() {
         return groups;
+    }
+
+    /** The state of the Kafka groups that this node coordinates. */
+    public CommittedOffsets committedOffsets() {
+        return committedOffsets;
     }
 
     /** Seals a segment that this node leads and gives its topic the next one. */

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
@@ -45,7 +46,8 @@ public final class Maintenance {
             LongPolls longPolls,
             RecordReads recordReads,
             SharedCursors cursors,
-            Groups groups) {}
+            Groups groups,
+            CommittedOffsets committedOffsets) {}
 
     private final MetadataService metadata;
     private final PeerLinks peers;
@@ -114,6 +116,7 @@ public final class Maintenance {
         requests.longPolls().lookAgain();
         requests.handlers().longTakes().lookAgain();
         requests.groups().tick();
+        requests.committedOffsets().tick();
         requests.cursors().settle();
         segments.rollover().retry();
         segments.retention().tick();

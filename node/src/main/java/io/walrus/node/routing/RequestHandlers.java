@@ -5,6 +5,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.NamedCursors;
@@ -63,6 +64,7 @@ final class RequestHandlers {
             LongPolls longPolls,
             LeaderWatches watches,
             Groups groups,
+            CommittedOffsets committedOffsets,
             ReplicaRequests replicas,
             TopicSizes sizes,
             RetentionMonitor retention,
@@ -88,7 +90,8 @@ final class RequestHandlers {
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);
 
-        on(RecordCommand.Commits.class, RequestHandlers::refuse);
+        var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
+        on(RecordCommand.Commits.class, commits::commits);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =

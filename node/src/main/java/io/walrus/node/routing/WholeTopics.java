@@ -39,11 +39,13 @@ final class WholeTopics {
 
     private final Router router;
     private final MetadataService metadata;
+    private final WholeTopicGroups groups;
     private final PartitionTurns readTurns = new PartitionTurns();
 
     WholeTopics(Router router, MetadataService metadata) {
         this.router = router;
         this.metadata = metadata;
+        this.groups = new WholeTopicGroups(router, metadata);
     }
 
     void answer(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
@@ -57,6 +59,8 @@ final class WholeTopics {
             take(command, partitions, isConnected, answer);
         } else if (command instanceof Command.Wait wait && wait.isAtSharedCursor()) {
             waitForAny(wait, partitions, isConnected, answer);
+        } else if (WholeTopicGroups.covers(command)) {
+            groups.answer(sent, answer);
         } else if (command instanceof Command.Roll) {
             askAll(command, partitions, replies -> Reply.ok(), answer);
         } else if (command instanceof Command.Excess) {
