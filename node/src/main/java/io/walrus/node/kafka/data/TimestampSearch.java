@@ -1,27 +1,27 @@
 package io.walrus.node.kafka.data;
 
-import java.util.OptionalLong;
-import java.util.LinkedHashMap;
-import io.walrus.protocol.Reply;
-import java.util.Optional;
-import io.walrus.node.cursor.TopicOffsets;
-import java.nio.ByteBuffer;
-import io.walrus.protocol.RecordFormat;
-import io.walrus.metadata.SegmentMetadata;
-import java.util.concurrent.CompletionStage;
-import io.walrus.node.storage.RecordSink;
-import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.node.kafka.api.Brokers;
-import io.walrus.metadata.SegmentState;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import io.walrus.node.kafka.api.KafkaRequest;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.StoredSegment;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.storage.RecordSink;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -49,22 +49,49 @@ final class TimestampSearch {
     }
 
     /**
+     * Searches a partition.
+     *
      * @param end the topic offset at which the search ends
      * @return empty if no record is that late
      */
-    CompletionStage<Optional<Found>> find(ClusterMetadata view, TopicMetadata partition, long end, long timestampMillis, KafkaRequest request) {
-        long earliestAppend = Math.max(0, timestampMillis - Partitions.timestampAfterMillisMax(partition));
+    CompletionStage<Optional<Found>> find(
+            ClusterMetadata view,
+            TopicMetadata partition,
+            long end,
+            long timestampMillis,
+            KafkaRequest request) {
+        long earliestAppend =
+                Math.max(0, timestampMillis - Partitions.timestampAfterMillisMax(partition));
         var start = new CompletableFuture<Reply>();
-        services.router().ask(new PinnedCommand(partition.id(), 0, new Command.PlaceAt(partition.name(), earliestAppend)), false, request.connected(), start::complete);
-        return start.thenCompose(reply -> {
-            if (!(reply instanceof Reply.Place place)) {
-                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
-            }
-            long from = TopicOffsets.baseOf(view, partition, place.segment()).orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception) + place.offset();
-            var scan = new Scan(view, partition, Math.max(from, TopicOffsets.startOf(partition)), end, timestampMillis, request);
-            scan.step();
-            return scan.result;
-        });
+        services.router()
+                .ask(
+                        new PinnedCommand(
+                                partition.id(),
+                                0,
+                                new Command.PlaceAt(partition.name(), earliestAppend)),
+                        false,
+                        request.connected(),
+                        start::complete);
+        return start.thenCompose(
+                reply -> {
+                    if (!(reply instanceof Reply.Place place)) {
+                        throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+                    }
+                    long from =
+                            TopicOffsets.baseOf(view, partition, place.segment())
+                                            .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception)
+                                    + place.offset();
+                    var scan =
+                            new Scan(
+                                    view,
+                                    partition,
+                                    Math.max(from, TopicOffsets.startOf(partition)),
+                                    end,
+                                    timestampMillis,
+                                    request);
+                    scan.step();
+                    return scan.result;
+                });
     }
 
     private synchronized boolean isKnownToEndBefore(StoredSegment segment, long timestampMillis) {
@@ -88,13 +115,21 @@ final class TimestampSearch {
         private final KafkaRequest request;
         private long next;
         private long readBytes;
-        
-/** The latest timestamp in the current segment, and whether that was read from its start. */
-private long latestMillis = -1;
 
-private boolean isFromStart;
+        /**
+         * The latest timestamp in the current segment, and whether that was read from its start.
+         */
+        private long latestMillis = -1;
 
-        Scan(ClusterMetadata view, TopicMetadata partition, long from, long end, long wantedMillis, KafkaRequest request) {
+        private boolean isFromStart;
+
+        Scan(
+                ClusterMetadata view,
+                TopicMetadata partition,
+                long from,
+                long end,
+                long wantedMillis,
+                KafkaRequest request) {
             this.view = view;
             this.partition = partition;
             this.next = from;
@@ -107,7 +142,11 @@ private boolean isFromStart;
             while (next < end && request.isConnected()) {
                 CursorPosition place = TopicOffsets.placeOf(view, partition, next).orElseThrow();
                 SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
-                if (segment.state() != SegmentState.SEALED || !(segment.isLost(view) || isKnownToEndBefore(StoredSegment.of(partition, segment.number()), wantedMillis))) {
+                if (segment.state() != SegmentState.SEALED
+                        || !(segment.isLost(view)
+                                || isKnownToEndBefore(
+                                        StoredSegment.of(partition, segment.number()),
+                                        wantedMillis))) {
                     read(place, segment);
                     return;
                 }
@@ -123,17 +162,21 @@ private boolean isFromStart;
                 latestMillis = -1;
                 isFromStart = true;
             }
-            services.plane().recordReads().readInto(partition, place, READ_BYTES, this)
+            services.plane()
+                    .recordReads()
+                    .readInto(partition, place, READ_BYTES, this)
                     .thenRun(() -> afterRead(segment, place.offset() + next - from, next > from))
-                    .exceptionally(failure -> {
-                        result.completeExceptionally(failure);
-                        return null;
-                    });
+                    .exceptionally(
+                            failure -> {
+                                result.completeExceptionally(failure);
+                                return null;
+                            });
         }
 
         private void afterRead(SegmentMetadata segment, long offsetInSegment, boolean hasAdvanced) {
             if (latestMillis >= wantedMillis) {
-                result.complete(Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(segment))));
+                result.complete(
+                        Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(segment))));
                 return;
             }
             if (!hasAdvanced) {
@@ -148,7 +191,10 @@ private boolean isFromStart;
         @Override
         public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
             boolean hasTimestamp = isRecord && (bytes.get(start) & RecordFormat.TIMESTAMP) != 0;
-            latestMillis = Math.max(latestMillis, hasTimestamp ? RecordFormat.timeAt(bytes, start + 1) : appendedMillis);
+            latestMillis =
+                    Math.max(
+                            latestMillis,
+                            hasTimestamp ? RecordFormat.timeAt(bytes, start + 1) : appendedMillis);
             if (latestMillis >= wantedMillis) {
                 return false;
             }
