@@ -49,6 +49,11 @@ public final class CommittedOffsets {
 
     /** This node's time as the coordinator of a partition, which lasts for one segment. */
     private record Term(StoredSegment segment, long startNanos, CompletableFuture<OffsetsLog> log) {
+        /** Ends the log, also if it is still loading. */
+        void end() {
+            log.minimalCompletionStage().thenAccept(OffsetsLog::end);
+        }
+
         Optional<OffsetsLog> loaded() {
             return log.isDone() && !log.isCompletedExceptionally()
                     ? Optional.of(log.join())
@@ -83,9 +88,13 @@ public final class CommittedOffsets {
         return Math.floorMod(group.hashCode(), PARTITIONS);
     }
 
-    /** Returns a partition of the offsets topic, if it exists. */
+    /**
+     * Returns a partition of the offsets topic, if it exists. A user's topic with that name, from a
+     * release that did not reserve it, has one partition and is left alone.
+     */
     public static Optional<TopicMetadata> partition(ClusterMetadata view, int index) {
-        return view.topic(new Partition(OffsetsTopic.NAME, index).storedName());
+        return view.topic(new Partition(OffsetsTopic.NAME, index).storedName())
+                .filter(own -> own.partitions() == PARTITIONS);
     }
 
     /** Reports each partition that this node coordinates, now and later, at least once. */
@@ -149,7 +158,7 @@ public final class CommittedOffsets {
 
     /** Takes over new segments, ends the terms of closed ones, and starts rollovers. */
     public void tick() {
-        if (terms.isEmpty() && metadata.view().topic(OffsetsTopic.NAME).isEmpty()) {
+        if (terms.isEmpty() && partition(metadata.view(), 0).isEmpty()) {
             return;
         }
         for (int index = 0; index < PARTITIONS; index++) {
@@ -209,7 +218,7 @@ public final class CommittedOffsets {
             terms.compute(index, (key, old) -> now);
         }
         if (before != null) {
-            before.log().thenAccept(OffsetsLog::end);
+            before.end();
         }
         if (now != null) {
             load(index, view, own.orElseThrow(), now);

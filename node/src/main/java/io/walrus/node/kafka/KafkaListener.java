@@ -11,6 +11,7 @@ import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.data.DataApis;
+import io.walrus.node.kafka.group.GroupApis;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import java.util.ArrayList;
@@ -64,6 +65,9 @@ public final class KafkaListener implements KafkaFrontEnd {
                         new Brokers(node.self().nodeId(), advertised, node.liveNodes()));
         List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
         apis.addAll(new DataApis(services).apis());
+        var groups = new GroupApis(services);
+        closers.push(groups::close);
+        apis.addAll(groups.apis());
         shared =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis),

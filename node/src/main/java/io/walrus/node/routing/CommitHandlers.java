@@ -76,7 +76,7 @@ final class CommitHandlers {
     }
 
     private boolean hasOffsetsTopic() {
-        return metadata.view().topic(OffsetsTopic.NAME).isPresent();
+        return CommittedOffsets.partition(metadata.view(), 0).isPresent();
     }
 
     private void askAll(TopicMetadata topic, RecordCommand.Commits commits, RoutedRequest request) {
@@ -93,6 +93,7 @@ final class CommitHandlers {
                             reply::complete));
         }
         CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+                .minimalCompletionStage()
                 .thenApply(all -> merge(replies.stream().map(CompletableFuture::join).toList()))
                 .exceptionally(Refusals::of)
                 .thenAccept(request.answer());

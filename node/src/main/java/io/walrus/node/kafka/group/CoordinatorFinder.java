@@ -1,0 +1,187 @@
+package io.walrus.node.kafka.group;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.FailureLog;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.jspecify.annotations.Nullable;
+
+/** Answers FindCoordinator, and creates the offsets topic for the first group. */
+final class CoordinatorFinder {
+
+    private static final Reply NAME_IS_TAKEN =
+            new Reply.Err(
+                    ErrorCode.BAD_REQUEST,
+                    ("Kafka groups need the name %s, but an earlier release created an ordinary topic with it;"
+                                    + " copy the entries that you need, then run 'walrus topic delete %s --yes'")
+                            .formatted(OffsetsTopic.NAME, OffsetsTopic.NAME));
+
+    private final KafkaServices services;
+    private final FailureLog failedCreations =
+            new FailureLog(() -> "creating " + OffsetsTopic.NAME);
+
+    /** The latest attempt to create the topic, guarded by this object's lock. */
+    private @Nullable CompletableFuture<Reply> creation;
+
+    CoordinatorFinder(KafkaServices services) {
+        this.services = services;
+    }
+
+    CompletionStage<FindCoordinatorResponseData> find(KafkaRequest request) {
+        var data = request.data(FindCoordinatorRequestData.class);
+        if (data.keyType() != CoordinatorType.GROUP.id()) {
+            return CompletableFuture.completedStage(answer(request, key -> refuse(data.keyType())));
+        }
+        return createTopic()
+                .thenApply(
+                        created -> {
+                            if (created instanceof Reply.Err err) {
+                                return answer(request, key -> unavailable(err.message()));
+                            }
+                            ClusterMetadata view = services.metadata().view();
+                            List<Node> brokers = services.brokers().all(view);
+                            return answer(
+                                    request,
+                                    key ->
+                                            coordinator(
+                                                    view,
+                                                    brokers,
+                                                    CommittedOffsets.partitionOf(key)));
+                        });
+    }
+
+    /**
+     * CLUSTER_AUTHORIZATION_FAILED is the only code for which both the Java producer and librdkafka
+     * give up at once and show the message.
+     */
+    private static Coordinator refuse(byte keyType) {
+        if (keyType == CoordinatorType.TRANSACTION.id()) {
+            return error(
+                    Errors.CLUSTER_AUTHORIZATION_FAILED,
+                    "Walrus does not support transactions; remove transactional.id from the producer's configuration");
+        }
+        return error(
+                Errors.INVALID_REQUEST,
+                keyType == CoordinatorType.SHARE.id()
+                        ? "Walrus does not support share groups; use a consumer group"
+                        : "expected key type 0 for a consumer group, got " + keyType);
+    }
+
+    private CompletionStage<Reply> createTopic() {
+        ClusterMetadata view = services.metadata().view();
+        if (CommittedOffsets.partition(view, 0).isPresent()) {
+            return CompletableFuture.completedStage(Reply.ok());
+        }
+        if (view.topic(OffsetsTopic.NAME).isPresent()) {
+            return CompletableFuture.completedStage(logged(NAME_IS_TAKEN));
+        }
+        var attempt = new CompletableFuture<Reply>();
+        synchronized (this) {
+            if (creation != null && !creation.isDone()) {
+                return creation;
+            }
+            creation = attempt;
+        }
+        services.router()
+                .topics()
+                .create(
+                        OffsetsTopic.NAME,
+                        CommittedOffsets.PARTITIONS,
+                        0,
+                        Optional.empty(),
+                        Map.of())
+                .handle(
+                        (result, failure) ->
+                                logged(failure == null ? result.reply() : Refusals.of(failure)))
+                .thenAccept(attempt::complete);
+        return attempt;
+    }
+
+    /** Clients retry without showing the message, so the operator has to find it in the log. */
+    private Reply logged(Reply creation) {
+        if (creation instanceof Reply.Err err) {
+            failedCreations.failed(err.message());
+        } else {
+            failedCreations.succeeded();
+        }
+        return creation;
+    }
+
+    private Coordinator coordinator(ClusterMetadata view, List<Node> brokers, int index) {
+        Optional<SegmentMetadata> open =
+                CommittedOffsets.partition(view, index).flatMap(TopicMetadata::openSegment);
+        if (open.isEmpty()) {
+            return unavailable("the group has no coordinator at the moment; try again");
+        }
+        int leader = open.get().leaderNode();
+        if (leader == services.nodeId() && !services.plane().committedOffsets().hasLease(index)) {
+            return unavailable(Refusals.unreachable().message());
+        }
+        return brokers.stream()
+                .filter(broker -> broker.id() == leader)
+                .map(
+                        broker ->
+                                new Coordinator()
+                                        .setNodeId(leader)
+                                        .setHost(broker.host())
+                                        .setPort(broker.port())
+                                        .setErrorMessage(null))
+                .findFirst()
+                .orElseGet(
+                        () ->
+                                unavailable(
+                                        "node %d is down or has no Kafka port, and the group is moving to another node; try again"
+                                                .formatted(leader)));
+    }
+
+    private static Coordinator unavailable(String message) {
+        return error(Errors.COORDINATOR_NOT_AVAILABLE, message);
+    }
+
+    private static Coordinator error(Errors error, String message) {
+        return new Coordinator()
+                .setNodeId(-1)
+                .setPort(-1)
+                .setErrorCode(error.code())
+                .setErrorMessage(message);
+    }
+
+    private static FindCoordinatorResponseData answer(
+            KafkaRequest request, Function<String, Coordinator> find) {
+        var data = request.data(FindCoordinatorRequestData.class);
+        if (request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION) {
+            return new FindCoordinatorResponseData()
+                    .setCoordinators(
+                            Batches.distinct(data.coordinatorKeys(), key -> key).stream()
+                                    .map(key -> find.apply(key).setKey(key))
+                                    .toList());
+        }
+        Coordinator found = find.apply(data.key());
+        return new FindCoordinatorResponseData()
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port());
+    }
+}

@@ -1,0 +1,239 @@
+package io.walrus.node.kafka.group;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.commit.OffsetsLog;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
+import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link Shard} for each partition of the offsets topic that this node coordinates.
+ *
+ * <p>Any thread may call. The shards belong to one thread, which exists only while there is work.
+ * Its queue is bounded by the number of connections, since each has one such request in flight.
+ * Kafka's coordinator classes are not loaded until this node has a group.
+ */
+final class Coordinators implements AutoCloseable {
+
+    private static final System.Logger LOG = System.getLogger(Coordinators.class.getName());
+
+    private static final int GROUP_ID_LENGTH_MAX = 255;
+    private static final long IDLE_SECONDS = 30;
+    private static final long CLOSE_SECONDS_MAX = 10;
+
+    private final CommittedOffsets offsets;
+    private final MetadataService metadata;
+    private final KafkaTopics topics;
+    private final Scheduler scheduler;
+    private final long shardBytesMax;
+    private final ThreadPoolExecutor thread;
+    private volatile boolean isClosed;
+
+    private final Map<OffsetsLog, Shard> shards = new HashMap<>();
+    private MetadataService.@Nullable Subscription changes;
+    private @Nullable TopicImage image;
+
+    /**
+     * @param shardBytesMax the heap that the groups of one partition may use
+     */
+    Coordinators(
+            CommittedOffsets offsets,
+            MetadataService metadata,
+            KafkaTopics topics,
+            Scheduler scheduler,
+            long shardBytesMax) {
+        this.offsets = offsets;
+        this.metadata = metadata;
+        this.topics = topics;
+        this.scheduler = scheduler;
+        this.shardBytesMax = shardBytesMax;
+        // Work that arrives after close() runs in its caller, where it only fails its request.
+        this.thread =
+                new ThreadPoolExecutor(
+                        0,
+                        1,
+                        IDLE_SECONDS,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(),
+                        Coordinators::newThread,
+                        (work, executor) -> work.run());
+        // Sessions and offsets must expire even if no client asks for their groups.
+        offsets.whenLoaded(
+                log -> {
+                    if (!log.state().isEmpty()) {
+                        run(log, shard -> CompletableFuture.completedStage(true));
+                    }
+                });
+    }
+
+    private static Thread newThread(Runnable work) {
+        var thread = new Thread(work, "walrus-kafka-groups");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /**
+     * Runs {@code work} on the coordinator's thread. Fails with the exception that Kafka uses if
+     * this node cannot answer for the group, or if the client may not use it.
+     *
+     * @param mayUse must accept every topic in which the group has committed offsets
+     */
+    <T> CompletionStage<T> run(
+            String group, Predicate<String> mayUse, Function<Shard, CompletionStage<T>> work) {
+        if (group.length() > GROUP_ID_LENGTH_MAX) {
+            return CompletableFuture.failedStage(
+                    new InvalidGroupIdException(
+                            "expected a group id of at most %d characters, got %d"
+                                    .formatted(GROUP_ID_LENGTH_MAX, group.length())));
+        }
+        return run(
+                CommittedOffsets.partitionOf(group),
+                shard -> {
+                    if (!shard.allows(group, mayUse)) {
+                        throw new GroupAuthorizationException(
+                                "this token lacks the right for a topic in which group %s has committed offsets; use another token or group id"
+                                        .formatted(group));
+                    }
+                    return work.apply(shard);
+                });
+    }
+
+    /** Runs {@code work} for each partition whose open segment this node leads. */
+    <T> CompletionStage<List<T>> runAll(Function<Shard, CompletionStage<T>> work) {
+        return Batches.map(
+                IntStream.range(0, CommittedOffsets.PARTITIONS)
+                        .filter(offsets::isLedHere)
+                        .boxed()
+                        .toList(),
+                index -> run(index, work));
+    }
+
+    private <T> CompletionStage<T> run(int index, Function<Shard, CompletionStage<T>> work) {
+        // The node that sent the client here may have created the topic a moment ago.
+        CompletionStage<Boolean> known =
+                CommittedOffsets.partition(metadata.view(), index).isPresent()
+                        ? CompletableFuture.completedStage(true)
+                        : metadata.catchUp();
+        return known.thenCompose(isUpToDate -> offsets.log(index))
+                .exceptionally(
+                        failure -> {
+                            throw notLoaded(index, Refusals.of(failure));
+                        })
+                .thenCompose(log -> run(log, work));
+    }
+
+    private ApiException notLoaded(int index, Reply.Err cause) {
+        if (!offsets.hasLease(index)) {
+            return Errors.NOT_COORDINATOR.exception();
+        }
+        return cause.code().mayRetry()
+                ? new CoordinatorLoadInProgressException(cause.message())
+                : new CoordinatorNotAvailableException(cause.message());
+    }
+
+    private <T> CompletionStage<T> run(OffsetsLog log, Function<Shard, CompletionStage<T>> work) {
+        return CompletableFuture.supplyAsync(() -> work.apply(shardOf(log)), thread)
+                .thenCompose(result -> result)
+                .whenComplete((result, failure) -> logUnexpected(failure));
+    }
+
+    private Shard shardOf(OffsetsLog log) {
+        if (isClosed || log.isBroken() || !log.isCoordinator()) {
+            throw Errors.NOT_COORDINATOR.exception();
+        }
+        Shard shard = shards.get(log);
+        if (shard == null) {
+            shard = Shard.load(log, image(), thread, scheduler, shardBytesMax);
+            shards.put(log, shard);
+            log.ended().thenRunAsync(() -> unload(log), thread);
+        }
+        return shard;
+    }
+
+    private void unload(OffsetsLog log) {
+        if (!isClosed) {
+            Optional.ofNullable(shards.remove(log)).ifPresent(Shard::unload);
+        }
+    }
+
+    private TopicImage image() {
+        if (image == null) {
+            changes = metadata.onChange(change -> thread.execute(() -> onChange(change)));
+            image = new TopicImage(metadata.view(), topics);
+        }
+        return image;
+    }
+
+    private void onChange(ViewChange change) {
+        if (isClosed || change.view().version() <= image().version()) {
+            return;
+        }
+        TopicImage.Delta delta = image().deltaTo(change);
+        var next = new TopicImage(change.view(), topics);
+        image = next;
+        if (!delta.isEmpty()) {
+            shards.values().forEach(shard -> shard.onTopicsChanged(delta, next));
+        }
+    }
+
+    /** Kafka's own exceptions are answers for the client; anything else is a bug. */
+    static void logUnexpected(@Nullable Throwable failure) {
+        if (failure != null && Errors.forException(failure) == Errors.UNKNOWN_SERVER_ERROR) {
+            OutOfMemory.check(failure);
+            LOG.log(System.Logger.Level.ERROR, "an operation on a Kafka group failed", failure);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        offsets.whenLoaded(log -> {});
+        try {
+            thread.submit(this::unloadAll).get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+            thread.shutdown();
+            thread.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException failed) {
+            LOG.log(System.Logger.Level.WARNING, "the Kafka groups did not stop cleanly", failed);
+        } finally {
+            thread.shutdown();
+        }
+    }
+
+    private void unloadAll() {
+        if (changes != null) {
+            changes.close();
+        }
+        shards.values().forEach(Shard::unload);
+        shards.clear();
+    }
+}

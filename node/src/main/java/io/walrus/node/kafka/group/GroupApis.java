@@ -1,0 +1,53 @@
+package io.walrus.node.kafka.group;
+
+import io.walrus.node.kafka.api.KafkaApi;
+import io.walrus.node.kafka.api.KafkaServices;
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The APIs of consumer groups. There is one instance per node. */
+public final class GroupApis implements AutoCloseable {
+
+    private final Coordinators coordinators;
+    private final List<KafkaApi> apis;
+
+    public GroupApis(KafkaServices services) {
+        this.coordinators =
+                new Coordinators(
+                        services.plane().committedOffsets(),
+                        services.metadata(),
+                        services.topics(),
+                        services.scheduler(),
+                        Runtime.getRuntime().maxMemory() / 16);
+        var finder = new CoordinatorFinder(services);
+        var members = new MemberApis(coordinators);
+        var offsets = new OffsetApis(coordinators, services.metadata(), services.topics());
+        var admin = new GroupAdminApis(coordinators);
+        this.apis =
+                List.of(
+                        KafkaApi.of(ApiKeys.FIND_COORDINATOR, 0, 6, finder::find),
+                        KafkaApi.of(ApiKeys.JOIN_GROUP, 0, 9, members::join),
+                        KafkaApi.of(ApiKeys.SYNC_GROUP, 0, 5, members::sync),
+                        KafkaApi.of(ApiKeys.HEARTBEAT, 0, 4, members::heartbeat),
+                        KafkaApi.of(ApiKeys.LEAVE_GROUP, 0, 5, members::leave),
+                        KafkaApi.of(
+                                ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, members::consumerHeartbeat),
+                        KafkaApi.of(ApiKeys.OFFSET_COMMIT, 2, 10, offsets::commit),
+                        KafkaApi.of(ApiKeys.OFFSET_FETCH, 1, 10, offsets::fetch),
+                        KafkaApi.of(ApiKeys.OFFSET_DELETE, 0, 0, offsets::delete),
+                        KafkaApi.of(ApiKeys.LIST_GROUPS, 0, 5, admin::list),
+                        KafkaApi.of(ApiKeys.DESCRIBE_GROUPS, 0, 6, admin::describeClassic),
+                        KafkaApi.of(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, admin::describeConsumer),
+                        KafkaApi.of(ApiKeys.DELETE_GROUPS, 0, 2, admin::delete));
+    }
+
+    public List<KafkaApi> apis() {
+        return apis;
+    }
+
+    /** Fails the requests that are waiting, and stops the coordinator's thread. Blocks briefly. */
+    @Override
+    public void close() {
+        coordinators.close();
+    }
+}

@@ -1,0 +1,241 @@
+package io.walrus.node.kafka.group;
+
+import io.walrus.node.commit.CommittedOffset;
+import io.walrus.node.commit.OffsetsLog;
+import io.walrus.node.commit.OffsetsState;
+import io.walrus.node.commit.StateRecord;
+import io.walrus.node.task.Scheduler;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+
+/**
+ * Kafka's coordinator for one partition of the offsets topic, for as long as one {@link OffsetsLog}
+ * lasts. Only the coordinator's thread may call, and stages complete on it.
+ *
+ * <p>A change takes effect in memory before it is stored, and every answer waits until the earlier
+ * changes are stored. Nothing is ever rolled back: after a failed write, the shard is discarded.
+ */
+final class Shard {
+
+    /** Makes Kafka's coordinator read its latest state. */
+    static final long LATEST = Long.MAX_VALUE;
+
+    private static final System.Logger LOG = System.getLogger(Shard.class.getName());
+
+    private static final long NO_PRODUCER_ID = -1;
+    private static final short NO_PRODUCER_EPOCH = -1;
+
+    private final OffsetsLog log;
+    private final Executor thread;
+    private final ShardTasks tasks;
+    private final GroupCoordinatorShard kafka;
+    private final ShardMemory memory;
+    private final Set<CompletableFuture<?>> waiting = new HashSet<>();
+    private TopicImage image;
+    private boolean isUnloaded;
+
+    private Shard(
+            OffsetsLog log, TopicImage image, Executor thread, Scheduler scheduler, long bytesMax) {
+        this.log = log;
+        this.image = image;
+        this.thread = thread;
+        this.tasks = new ShardTasks(scheduler, thread);
+        this.kafka = ShardFactory.create(log.index(), tasks, scheduler);
+        this.memory =
+                new ShardMemory(
+                        bytesMax,
+                        () -> log.state().bytes() + tasks.bytes(),
+                        kafka,
+                        scheduler::nanoTime);
+    }
+
+    /**
+     * Rebuilds the groups from the stored state. If Kafka's coordinator rejects the membership of a
+     * group, only that is dropped: its members join again and keep their offsets.
+     */
+    static Shard load(
+            OffsetsLog log, TopicImage image, Executor thread, Scheduler scheduler, long bytesMax) {
+        List<StateRecord> records = log.state().records();
+        var rejected = new HashSet<String>();
+        Shard shard;
+        int rejectedBefore;
+        do {
+            rejectedBefore = rejected.size();
+            shard = new Shard(log, image, thread, scheduler, bytesMax);
+            shard.restore(records, rejected);
+        } while (rejected.size() > rejectedBefore);
+
+        List<StateRecord> removals =
+                records.stream()
+                        .flatMap(record -> removal(record, image, rejected).stream())
+                        .toList();
+        if (!removals.isEmpty()) {
+            log.write(removals);
+        }
+        shard.tasks.onResult(shard::store);
+        shard.kafka.onLoaded(image);
+        return shard;
+    }
+
+    private void restore(List<StateRecord> records, Set<String> rejected) {
+        for (StateRecord record : records) {
+            try {
+                if (removal(record, image, rejected).isEmpty()) {
+                    replay(KafkaRecords.toKafka(record, image::idOf));
+                }
+            } catch (RuntimeException failure) {
+                if (!(record instanceof StateRecord.Membership)) {
+                    throw failure;
+                }
+                rejected.add(record.group());
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "could not restore the members of Kafka group {0}, so they have to join again: {1}",
+                        record.group(),
+                        failure);
+            }
+        }
+    }
+
+    /** A topic may have been deleted, and even created again, while no node was coordinating. */
+    private static Optional<StateRecord> removal(
+            StateRecord record, TopicImage image, Set<String> rejected) {
+        if (record instanceof CommittedOffset commit && commit.isDeletedIn(image.view())) {
+            return Optional.of(new StateRecord.OffsetRemoved(commit.group(), commit.partition()));
+        }
+        if (record instanceof StateRecord.Membership membership
+                && rejected.contains(record.group())) {
+            return Optional.of(new StateRecord.Membership(record.group(), membership.key(), null));
+        }
+        return Optional.empty();
+    }
+
+    GroupCoordinatorShard kafka() {
+        return kafka;
+    }
+
+    ShardMemory memory() {
+        return memory;
+    }
+
+    OffsetsState stored() {
+        return log.state();
+    }
+
+    TopicImage image() {
+        return image;
+    }
+
+    /** Returns whether {@code mayUse} accepts every topic in which a group has offsets. */
+    boolean allows(String group, Predicate<String> mayUse) {
+        return log.state().topicsOf(group).stream().allMatch(mayUse);
+    }
+
+    /** Returns what was read from the state, once that is stored and known to be current. */
+    <T> CompletionStage<T> confirm(T answer) {
+        return store(new CoordinatorResult<>(List.of(), answer));
+    }
+
+    /** Applies and stores the records of an operation, and then returns its response. */
+    <T> CompletionStage<T> store(CoordinatorResult<T, CoordinatorRecord> result) {
+        CompletionStage<Void> stored = result.records().isEmpty() ? log.confirmed() : write(result);
+        return stored.handleAsync(
+                (done, failure) -> {
+                    if (log.isBroken()) {
+                        unload();
+                    }
+                    CompletableFuture<Void> appended = isUnloaded ? null : result.appendFuture();
+                    if (failure != null) {
+                        if (appended != null) {
+                            appended.completeExceptionally(Errors.NOT_COORDINATOR.exception());
+                        }
+                        throw Errors.NOT_COORDINATOR.exception();
+                    }
+                    if (appended != null) {
+                        appended.complete(null);
+                    }
+                    return result.response();
+                },
+                thread);
+    }
+
+    private CompletionStage<Void> write(CoordinatorResult<?, CoordinatorRecord> result) {
+        try {
+            List<StateRecord> change =
+                    result.records().stream().map(KafkaRecords::toStored).toList();
+            if (result.replayRecords()) {
+                result.records().forEach(this::replay);
+            }
+            return log.write(change);
+        } catch (RuntimeException failure) {
+            // The state in memory may be half changed, so it is loaded again from the log.
+            Coordinators.logUnexpected(failure);
+            log.end();
+            return CompletableFuture.failedStage(failure);
+        }
+    }
+
+    /** The offset in the log matters only for transactions. */
+    private void replay(CoordinatorRecord record) {
+        kafka.replay(0, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, record);
+    }
+
+    /** Runs a JoinGroup or SyncGroup, whose response may wait for the other members. */
+    <T> CompletionStage<T> await(
+            Function<CompletableFuture<T>, CoordinatorResult<Void, CoordinatorRecord>> operation) {
+        var response = new CompletableFuture<T>();
+        CoordinatorResult<Void, CoordinatorRecord> result = operation.apply(response);
+        waiting.add(response);
+        store(result)
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                response.completeExceptionally(failure);
+                            }
+                        });
+        return response.whenComplete((done, failure) -> waiting.remove(response));
+    }
+
+    void onTopicsChanged(TopicImage.Delta delta, TopicImage next) {
+        if (isUnloaded) {
+            return;
+        }
+        image = next;
+        kafka.onMetadataUpdate(delta, next);
+        List<GroupCoordinatorShard.DeletedTopic> deleted =
+                delta.deletedTopicIds().stream()
+                        .flatMap(id -> delta.image().topicMetadata(id).stream())
+                        .map(
+                                topic ->
+                                        new GroupCoordinatorShard.DeletedTopic(
+                                                topic.id(), topic.name()))
+                        .toList();
+        if (!deleted.isEmpty()) {
+            store(kafka.onTopicsDeleted(deleted));
+        }
+    }
+
+    /** Sends the waiting members to the next coordinator. */
+    void unload() {
+        if (!isUnloaded) {
+            isUnloaded = true;
+            tasks.cancelAll();
+            List.copyOf(waiting)
+                    .forEach(
+                            response ->
+                                    response.completeExceptionally(
+                                            Errors.NOT_COORDINATOR.exception()));
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package io.walrus.node.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.node.segment.Refusals;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class CommittedOffsetsTest {
+
+    private static final Partition ORDERS = new Partition("orders", 0);
+
+    private final OneCoordinator node = new OneCoordinator();
+    private final long topicId = node.create("orders", 300);
+
+    @Test
+    void offsetsSurviveRolloversAndOldSegmentsAreRemoved() {
+        for (int offset = 1; offset <= 5; offset++) {
+            assertThat(commit(offset)).isCompleted();
+            node.roll(0, 1);
+            assertThat(committed()).containsExactly((long) offset);
+        }
+
+        assertThat(node.own(0).segments())
+                .extracting(SegmentMetadata::number)
+                .containsExactly(5, 6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 4})
+    void successorSkipsASegmentWithAnUnfinishedSnapshot(int entriesStored) {
+        assertThat(log().write(largeChange(7))).isCompleted();
+        node.roll(0, 1);
+        node.entriesLeft = entriesStored;
+        assertThat(commit(8)).isCompletedExceptionally();
+
+        node.entriesLeft = Integer.MAX_VALUE;
+        node.roll(0, 1);
+
+        assertThat(log().state().offsets())
+                .containsExactlyInAnyOrderElementsOf(offsetsOf(largeChange(7)));
+        assertThat(node.openSegment(0)).hasSize(5);
+    }
+
+    @Test
+    void changeThatWasStoredInPartHasNoEffect() {
+        commit(3);
+        node.entriesLeft = 2;
+        assertThat(log().write(largeChange(9))).isCompletedExceptionally();
+        assertThat(committed()).containsExactly(3L);
+
+        node.entriesLeft = Integer.MAX_VALUE;
+        node.roll(0, 1);
+
+        assertThat(log().state().offsets()).extracting(CommittedOffset::offset).containsExactly(3L);
+    }
+
+    @Test
+    void unknownOutcomeStopsTheLogUntilTheNextSegment() {
+        commit(3);
+        node.entriesLeft = 0;
+        commit(4);
+        node.entriesLeft = Integer.MAX_VALUE;
+
+        assertThat(commit(5)).isCompletedExceptionally();
+        assertThat(log().confirmed()).isCompletedExceptionally();
+        tickAfter(1_000);
+        assertThat(node.rollOvers).containsExactly(new SegmentId(OffsetsTopic.NAME, 1));
+    }
+
+    @Test
+    void fullDiskStillReportsStoredOffsetsAndRollsOverRarely() {
+        commit(3);
+        node.entriesLeft = 0;
+        node.error = ErrorCode.STORAGE_FULL;
+        commit(4);
+
+        tickAfter(1_000);
+        assertThat(committed()).containsExactly(3L);
+        assertThat(node.rollOvers).isEmpty();
+        tickAfter(30_000);
+        assertThat(node.rollOvers).contains(new SegmentId(OffsetsTopic.NAME, 1));
+    }
+
+    @Test
+    void coordinatorWithoutItsLeaseAnswersNothing() {
+        commit(3);
+        node.hasLease = false;
+
+        assertThat(refusal().code()).isEqualTo(ErrorCode.NO_LEADER);
+        assertThat(log().confirmed()).isCompletedExceptionally();
+    }
+
+    @Test
+    void formerCoordinatorCannotWriteToTheNextSegment() {
+        OffsetsLog former = log();
+        node.roll(0, 1);
+
+        assertThat(former.write(List.of(offset(0, 1, "")))).isCompletedExceptionally();
+        assertThat(committed()).isEmpty();
+        assertThat(former.ended()).isCompleted();
+    }
+
+    @Test
+    void unreadableSegmentIsRetriedInsteadOfSkipped() {
+        commit(3);
+        node.roll(0, 1);
+        commit(4);
+        node.roll(0, 1);
+        node.isUnreadable = true;
+        assertThat(refusal().message()).contains("expected 2 entries in segment 2");
+
+        node.isUnreadable = false;
+        tickAfter(200);
+
+        assertThat(committed()).containsExactly(4L);
+    }
+
+    @Test
+    void successorWaitsForASealingSegment() {
+        commit(3);
+        node.roll(0, 2);
+        SegmentMetadata open = node.own(0).lastSegment();
+        node.apply(
+                new MetadataCommand.BeginSeal(
+                        new SegmentId(OffsetsTopic.NAME, open.number()),
+                        open.epoch(),
+                        Optional.of(Placement.single(1))));
+
+        assertThat(refusal().message()).contains("segment 2 is not sealed yet");
+        assertThat(node.openSegment(0)).isEmpty();
+    }
+
+    @Test
+    void offsetsOfADeletedTopicDoNotApplyToItsSuccessor() {
+        commit(3);
+        node.delete("orders");
+        node.create("orders", 1);
+
+        assertThat(committed()).isEmpty();
+        assertThat(node.offsets.coordinatedHere()).isEmpty();
+    }
+
+    @Test
+    void ordinaryTopicWithTheReservedNameIsLeftAlone() {
+        node.delete(OffsetsTopic.NAME);
+        node.apply(new MetadataCommand.CreateTopic(OffsetsTopic.NAME, Placement.single(1)));
+        node.entriesLeft = 1;
+
+        tickAfter(0);
+
+        assertThat(node.entriesLeft).isOne();
+    }
+
+    @Test
+    void longSegmentIsRolledOver() {
+        for (int i = 0; i < 27; i++) {
+            log().write(largeChange(i));
+        }
+        tickAfter(1_000);
+        assertThat(node.rollOvers).isEmpty();
+
+        log().write(largeChange(27));
+        tickAfter(0);
+        assertThat(node.rollOvers).hasSize(1);
+    }
+
+    @Test
+    void leadershipMovesOnlyIfAnotherNodeHasAKafkaPortAndThisOneHasNone() {
+        tickAfter(0);
+        tickAfter(1_000);
+        assertThat(node.rollOvers).isEmpty();
+
+        node.apply(new SetKafkaAddress(2, "store-2", 1, Optional.of(new KafkaAddress("h", 9092))));
+        tickAfter(0);
+        assertThat(node.rollOvers).hasSize(CommittedOffsets.PARTITIONS);
+
+        node.apply(new SetKafkaAddress(1, "store-1", 1, Optional.of(new KafkaAddress("h", 9093))));
+        tickAfter(0);
+        assertThat(node.rollOvers).hasSize(CommittedOffsets.PARTITIONS);
+    }
+
+    private void tickAfter(long millis) {
+        node.scheduler.advance(millis);
+        node.offsets.tick();
+    }
+
+    private OffsetsLog log() {
+        return node.offsets.log(0).toCompletableFuture().join();
+    }
+
+    private CompletionStage<Void> commit(long offset) {
+        return log().write(List.of(offset(0, offset, "")));
+    }
+
+    private List<Long> committed() {
+        return node.offsets.offsetsIn(0, ORDERS).toCompletableFuture().join().stream()
+                .map(CommittedOffset::offset)
+                .toList();
+    }
+
+    private Reply.Err refusal() {
+        return node.offsets
+                .offsetsIn(0, ORDERS)
+                .handle((found, failure) -> Refusals.of(failure))
+                .toCompletableFuture()
+                .join();
+    }
+
+    /** Takes five entries and two writes. */
+    private List<StateRecord> largeChange(long offset) {
+        return IntStream.range(0, 300)
+                .<StateRecord>mapToObj(index -> offset(index, offset, "m".repeat(4_000)))
+                .toList();
+    }
+
+    private static List<CommittedOffset> offsetsOf(List<StateRecord> change) {
+        return change.stream().map(CommittedOffset.class::cast).toList();
+    }
+
+    private CommittedOffset offset(int index, long offset, String metadata) {
+        return new CommittedOffset(
+                "g", new Partition("orders", index), topicId, offset, -1, metadata, 0, -1);
+    }
+}

@@ -1,0 +1,138 @@
+package io.walrus.node.kafka.group;
+
+import static io.walrus.node.kafka.group.OneBroker.GROUP;
+import static io.walrus.node.kafka.group.OneBroker.commitRequest;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+final class OffsetApisTest {
+
+    @AutoClose private final OneBroker broker = new OneBroker();
+
+    @Test
+    void everyVersionCommits() {
+        for (int version = 2; version <= 10; version++) {
+            OffsetCommitRequestData request = commitRequest("orders", 0, version, "");
+            request.topics().get(0).setTopicId(broker.topics.idOf(broker.node.topic("orders")));
+
+            assertThat(broker.commit(request, version)).isEqualTo(Errors.NONE);
+            assertThat(broker.fetch("orders")).isEqualTo((long) version);
+        }
+    }
+
+    @Test
+    void invalidCommitsAreRefusedAndCreateNoGroup() {
+        OffsetCommitRequestData byId = commitRequest("", 0, 1, "");
+        byId.topics().get(0).setTopicId(new Uuid(1, 2));
+
+        assertThat(broker.commit(byId, 10)).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+        assertThat(broker.commit("missing", 0, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(broker.commit("orders", 2, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(broker.commit("orders", -1, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(broker.commit("orders@1", 0, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(broker.commit(commitRequest("orders", 0, 1, "m".repeat(4_097)), 8))
+                .isEqualTo(Errors.OFFSET_METADATA_TOO_LARGE);
+        assertThat(broker.groups()).isEmpty();
+    }
+
+    @Test
+    void commitThatWasNotStoredIsNeverServed() {
+        broker.commit("orders", 0, 5);
+        broker.node.entriesLeft = 0;
+        assertThat(broker.commit("orders", 0, 6)).isEqualTo(Errors.NOT_COORDINATOR);
+        assertThat(broker.fetch("orders")).isEqualTo(Errors.NOT_COORDINATOR);
+
+        broker.node.entriesLeft = Integer.MAX_VALUE;
+        broker.move();
+
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+    }
+
+    @Test
+    void topicThatWasCreatedAgainWithoutACoordinatorHasNoOffsets() {
+        broker.commit("orders", 0, 5);
+        broker.node.roll(OneBroker.PARTITION, 1);
+        broker.node.delete("orders");
+        broker.node.create("orders", 2);
+
+        assertThat(broker.fetch("orders")).isEqualTo(-1L);
+        var all = new OffsetFetchRequestData().setGroupId(GROUP).setTopics(null);
+        assertThat(broker.send(broker.offsets::fetch, all, 7).join().topics()).isEmpty();
+    }
+
+    @Test
+    void offsetsOfAnEmptyGroupExpireAfterSevenDaysWithoutAnyRequest() {
+        broker.commit("orders", 0, 5);
+        broker.pass(TimeUnit.DAYS.toMillis(6));
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        broker.move();
+        broker.pass(TimeUnit.DAYS.toMillis(1));
+
+        assertThat(broker.fetch("orders")).isEqualTo(-1L);
+        assertThat(broker.groups()).isEmpty();
+    }
+
+    @Test
+    void fullCoordinatorRefusesNewOffsetsButAdvancesExistingOnes() {
+        int accepted = 0;
+        while (accepted < 1_000 && broker.commit("payments", accepted, 1) == Errors.NONE) {
+            accepted++;
+        }
+
+        assertThat(broker.commit("payments", accepted, 1))
+                .isEqualTo(Errors.INVALID_COMMIT_OFFSET_SIZE);
+        assertThat(broker.commit("payments", 0, 2)).isEqualTo(Errors.NONE);
+        assertThat(deleteGroup()).isEqualTo(Errors.NONE);
+        assertThat(broker.commit("payments", accepted, 1)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void offsetsNeedTheReadRightOnTheirTopic() {
+        broker.rights = new OneBroker.Rights("orders", "none");
+
+        assertThat(broker.commit("orders", 0, 5)).isEqualTo(Errors.NONE);
+        assertThat(broker.commit("payments", 0, 5)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+        assertThat(broker.fetch("payments")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void groupIsClosedToTokensThatCannotReadItsTopics() {
+        broker.commit("orders", 0, 5);
+        broker.rights = new OneBroker.Rights("payments", "payments");
+
+        var joined = broker.send(broker.members::join, OneBroker.joinRequest("", 1), 3).join();
+        assertThat(Errors.forCode(joined.errorCode())).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+        assertThat(broker.commit("payments", 0, 5)).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+        assertThat(broker.groups()).isEmpty();
+    }
+
+    @Test
+    void deletingAGroupNeedsTheAdminRightOnItsTopics() {
+        broker.commit("orders", 0, 5);
+
+        broker.rights = new OneBroker.Rights("orders", "none");
+        assertThat(deleteGroup()).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+        broker.rights = new OneBroker.Rights("none", "orders");
+        assertThat(deleteGroup()).isEqualTo(Errors.NONE);
+    }
+
+    private Errors deleteGroup() {
+        var request = new DeleteGroupsRequestData().setGroupsNames(List.of(GROUP));
+        return Errors.forCode(
+                broker.send(broker.admin::delete, request, 2)
+                        .join()
+                        .results()
+                        .find(GROUP)
+                        .errorCode());
+    }
+}
