@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
 import io.walrus.protocol.Wire.Collected;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,26 @@ class ProtocolFuzzTest {
         } catch (MalformedReplyException malformed) {
             assertThat(malformed).hasMessageContaining(verb.name());
         }
+    }
+
+    @Test
+    void anyBytesAreARecordOrRefused() {
+        Corpus.of(getClass(), "fuzz-records").feed(ProtocolFuzzTest::isARecordOrRefused);
+    }
+
+    @Fuzzed("fuzz-records")
+    private static void isARecordOrRefused(byte[] encoded) {
+        TopicRecord record;
+        try {
+            record = RecordFormat.decode(Buffer.buffer(encoded));
+        } catch (IllegalArgumentException refused) {
+            assertThat(refused).hasMessageStartingWith("an entry is not an encoded record");
+            return;
+        }
+        assertThat(RecordFormat.decode(RecordFormat.encode(record))).isEqualTo(record);
+        // Nodes store the bytes that they accepted, and later find the value without any checks.
+        assertThat(RecordFormat.valueStart(ByteBuffer.wrap(encoded), 0))
+                .isEqualTo(encoded.length - record.payload().length());
     }
 
     /** The first byte says after how many bytes each read ends. */

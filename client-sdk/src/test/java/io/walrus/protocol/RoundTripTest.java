@@ -173,11 +173,46 @@ class RoundTripTest {
                                 name(), segment, offset, Arbitraries.integers().between(0, 60_000))
                         .as(Command.Wait::new),
                 groupCommand(),
+                recordCommand(),
                 Arbitraries.strings()
                         .ofMinLength(1)
                         .ofMaxLength(40)
                         .alpha()
                         .map(Command.Auth::new));
+    }
+
+    private static Arbitrary<Command> recordCommand() {
+        Arbitrary<String> topic =
+                Combinators.combine(name(), Arbitraries.of("", "@0", "@9999")).as(String::concat);
+        Arbitrary<Integer> segment = Arbitraries.integers().between(1, Integer.MAX_VALUE);
+        Arbitrary<Long> offset = Arbitraries.longs().between(0, Long.MAX_VALUE);
+        Arbitrary<Integer> small = Arbitraries.integers().between(1, 2_000);
+        return Arbitraries.oneOf(
+                Combinators.combine(
+                                topic,
+                                Arbitraries.integers().between(0, Integer.MAX_VALUE),
+                                offset,
+                                Arbitraries.longs().between(0, Range.SEQUENCE_MAX),
+                                RecordFormatTest.anyRecord()
+                                        .map(RecordFormat::encode)
+                                        .list()
+                                        .ofMinSize(1)
+                                        .ofMaxSize(4))
+                        .as(RecordCommand.Append::new),
+                Combinators.combine(topic, segment, offset, small).as(RecordCommand.Read::new),
+                Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
+                Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
+                topic.map(RecordCommand.Offsets::new),
+                Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
+                Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
+                topic.map(RecordCommand.Commits::new),
+                Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
+                Combinators.combine(topic, small)
+                        .as(
+                                (name, n) ->
+                                        new GroupCommand.TakeRecords(
+                                                new GroupCommand.Take(
+                                                        name, "workers", n, n, n, n))));
     }
 
     private static Arbitrary<Command> groupCommand() {

@@ -31,6 +31,7 @@ class VerbUsageTest {
             case "topic", "name", "group", "payload", "token" -> Wire.latin("orders");
             case "deadLetters" -> Wire.latin("orders.dead");
             case "entries" -> row(Wire.latin("an entry"));
+            case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count" -> Wire.latin("1");
             case "how" -> Wire.latin("safe");
