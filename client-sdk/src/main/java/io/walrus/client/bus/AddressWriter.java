@@ -2,11 +2,11 @@ package io.walrus.client.bus;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TopicRecord;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -19,14 +19,19 @@ final class AddressWriter {
     private static final int WAITING_BYTES_MAX = 64 << 20;
 
     private final WalrusClient client;
+    private final int partitions;
     private final Map<String, OpenTopic> topics = new ConcurrentHashMap<>();
 
-    AddressWriter(WalrusClient client) {
+    /**
+     * @param partitions the number of partitions of a topic that has to be created
+     */
+    AddressWriter(WalrusClient client, int partitions) {
         this.client = client;
+        this.partitions = partitions;
     }
 
     /** Any thread may call this method. The future completes on the caller's context. */
-    Future<Void> write(String topic, Buffer entry) {
+    Future<Void> write(String topic, TopicRecord entry) {
         return CallerContext.of(
                 put(topic, entry)
                         .recover(
@@ -36,7 +41,7 @@ final class AddressWriter {
                                                 : Future.failedFuture(failure)));
     }
 
-    private Future<Void> put(String topic, Buffer entry) {
+    private Future<Void> put(String topic, TopicRecord entry) {
         OpenTopic open = topics.computeIfAbsent(topic, OpenTopic::new);
         return open.put(entry)
                 .onFailure(
@@ -65,22 +70,29 @@ final class AddressWriter {
 
         OpenTopic(String name) {
             this.name = name;
-            TopicCreation.topic(client, name).onComplete(done -> created(), exists::fail);
+            TopicCreation.topic(client, name, partitions)
+                    .onComplete(done -> created(), exists::fail);
         }
 
         private synchronized void created() {
             exists.complete();
         }
 
-        synchronized Future<Void> put(Buffer entry) {
+        synchronized Future<Void> put(TopicRecord entry) {
             if (!exists.future().isComplete()) {
-                if (waiting == WAITING_MAX || waitingBytes + entry.length() > WAITING_BYTES_MAX) {
+                if (waiting == WAITING_MAX
+                        || waitingBytes + entry.payload().length() > WAITING_BYTES_MAX) {
                     return Future.failedFuture(tooMany());
                 }
                 waiting++;
-                waitingBytes += entry.length();
+                waitingBytes += entry.payload().length();
             }
-            return exists.future().compose(done -> client.put(name, entry));
+            return exists.future()
+                    .compose(
+                            done ->
+                                    entry.isPlain()
+                                            ? client.put(name, entry.payload())
+                                            : client.appendRecord(name, entry).mapEmpty());
         }
 
         private WalrusClientException tooMany() {

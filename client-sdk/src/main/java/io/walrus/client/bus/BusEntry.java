@@ -5,7 +5,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.HeadLine;
+import io.walrus.protocol.TopicRecord;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -62,6 +64,30 @@ record BusEntry(String codec, Target target, MultiMap headers, Buffer body) {
             head.put(HEADERS, values);
         }
         return new HeadLine(head, body).write();
+    }
+
+    /**
+     * Reads the record's value as an entry, and adds the record's headers and key as UTF-8 text. A
+     * null value is a null body.
+     */
+    static BusEntry read(TopicRecord record) {
+        Buffer value = record.value();
+        BusEntry entry =
+                value == null
+                        ? new BusEntry(
+                                MessageBodies.NULL,
+                                Target.ALL,
+                                MultiMap.caseInsensitiveMultiMap(),
+                                Buffer.buffer())
+                        : read(value);
+        for (TopicRecord.Header header : record.headers()) {
+            entry.headers.add(header.name(), Objects.toString(header.value(), ""));
+        }
+        Buffer key = record.key();
+        if (key != null) {
+            entry.headers.set(KEY, key.toString());
+        }
+        return entry;
     }
 
     static BusEntry read(Buffer entry) {

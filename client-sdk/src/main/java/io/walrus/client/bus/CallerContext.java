@@ -2,7 +2,6 @@ package io.walrus.client.bus;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 
 /** Makes a future complete on the caller's context, as the futures of Vert.x do. */
@@ -10,20 +9,14 @@ final class CallerContext {
 
     private CallerContext() {}
 
-    /** Returns a future with the same result that completes on the current context, if any. */
-    // A duplicated context is a different context, so identity is what matters.
-    @SuppressWarnings("ReferenceEquality")
+    /**
+     * Returns a future with the same result that completes on the current context, if any. An
+     * exception in one of its listeners goes to that context's exception handler.
+     */
     static <T> Future<T> of(Future<T> future) {
         Context caller = Vertx.currentContext();
-        Promise<T> promise = Promise.promise();
-        future.onComplete(
-                result -> {
-                    if (caller == null || caller == Vertx.currentContext()) {
-                        promise.handle(result);
-                    } else {
-                        caller.runOnContext(turn -> promise.handle(result));
-                    }
-                });
-        return promise.future();
+        return caller == null
+                ? future
+                : Future.fromCompletionStage(future.toCompletionStage(), caller);
     }
 }

@@ -13,6 +13,8 @@ import io.walrus.client.TopicGroup;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.bus.BusEntry.Target;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.TopicRecord;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,11 +40,23 @@ public final class DurableEventBus {
     public static final String WORKERS = "workers";
 
     /**
-     * The header that holds a message's key. If {@link DurableEventBusOptions#getGroup} enables
-     * ordering by key, a message is delivered only after all earlier messages with the same key
-     * have been acknowledged or have become dead letters.
+     * The header that holds a message's key, which decides its partition. If {@link
+     * DurableEventBusOptions#getGroup} enables ordering by key, a message is delivered only after
+     * all earlier messages with the same key have been acknowledged or have become dead letters.
      */
     public static final String KEY = BusEntry.KEY;
+
+    /**
+     * The header that delays a message by a number of milliseconds. It is not stored with the
+     * message. See {@link DurableDeliveryOptions#setDelay}.
+     */
+    public static final String DELAY = "walrus-delay-millis";
+
+    /**
+     * The header that delays a message until a time in ISO-8601 format. It is not stored with the
+     * message. See {@link DurableDeliveryOptions#setNotBefore}.
+     */
+    public static final String NOT_BEFORE = "walrus-not-before";
 
     private final Vertx vertx;
     private final WalrusClient client;
@@ -55,7 +69,7 @@ public final class DurableEventBus {
         this.client = client;
         this.options = options;
         this.bodies = new MessageBodies(vertx.eventBus());
-        this.writer = new AddressWriter(client);
+        this.writer = new AddressWriter(client, options.getPartitions());
     }
 
     /**
@@ -97,7 +111,8 @@ public final class DurableEventBus {
      * receive the message.
      *
      * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
-     *     encodeToWire} throws or is a stub that writes nothing
+     *     encodeToWire} throws or is a stub that writes nothing, or if a header that delays the
+     *     message is invalid
      */
     public Future<Void> send(String address, @Nullable Object body, DeliveryOptions options) {
         return write(Target.WORKER, address, body, options);
@@ -117,7 +132,8 @@ public final class DurableEventBus {
      * receive the message.
      *
      * @throws IllegalArgumentException if there is no codec for the body, or if the codec's {@code
-     *     encodeToWire} throws or is a stub that writes nothing
+     *     encodeToWire} throws or is a stub that writes nothing, or if a header that delays the
+     *     message is invalid
      */
     public Future<Void> publish(String address, @Nullable Object body, DeliveryOptions options) {
         return write(Target.SUBSCRIBERS, address, body, options);
@@ -126,10 +142,15 @@ public final class DurableEventBus {
     private Future<Void> write(
             Target target, String address, @Nullable Object body, DeliveryOptions how) {
         MessageBodies.Encoded encoded = bodies.encode(body, how.getCodecName());
-        MultiMap headers =
-                how.getHeaders() == null ? MultiMap.caseInsensitiveMultiMap() : how.getHeaders();
+        MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+        if (how.getHeaders() != null) {
+            headers.addAll(how.getHeaders());
+        }
+        long notBefore = DurableDeliveryOptions.takeNotBefore(headers, System.currentTimeMillis());
         var entry = new BusEntry(encoded.codec(), target, headers, encoded.body());
-        return writer.write(topicOf(address), entry.write());
+        return writer.write(
+                topicOf(address),
+                new TopicRecord(null, List.of(), TopicRecord.NO_TIME, notBefore, entry.write()));
     }
 
     /**
@@ -207,7 +228,7 @@ public final class DurableEventBus {
                                 options.getWorker(),
                                 taken -> handle(address, target, taken, handler));
         Promise<GroupWorker> started = Promise.promise();
-        TopicCreation.topic(client, topic)
+        TopicCreation.topic(client, topic, options.getPartitions())
                 .compose(exists -> TopicCreation.group(group, options.getGroup()))
                 .onFailure(started::fail)
                 .onSuccess(created -> context.runOnContext(turn -> started.complete(work.get())));
@@ -219,7 +240,7 @@ public final class DurableEventBus {
             Target target,
             TakenEntry taken,
             Function<DurableMessage<T>, Future<?>> handler) {
-        BusEntry entry = BusEntry.read(taken.payload());
+        BusEntry entry = BusEntry.read(taken.record());
         if (entry.target() != target && entry.target() != Target.ALL) {
             return Future.succeededFuture();
         }
@@ -232,8 +253,7 @@ public final class DurableEventBus {
                         body,
                         entry.codec(),
                         target == Target.WORKER,
-                        taken.place(),
-                        taken.deliveries());
+                        taken);
         return message.dispatch(handler, vertx.getOrCreateContext());
     }
 }

@@ -2,12 +2,14 @@ package io.walrus.client.bus;
 
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.protocol.Partition;
 
-/** The concurrency and redelivery settings for the consumers of a {@link DurableEventBus}. */
+/** The settings for the topics and consumers of a {@link DurableEventBus}. */
 public final class DurableEventBusOptions {
 
     private GroupWorkerOptions worker = new GroupWorkerOptions();
     private TopicGroupOptions group = new TopicGroupOptions();
+    private int partitions = 1;
 
     /**
      * Creates the default options: 10 messages in flight per consumer, and up to 10 deliveries, one
@@ -19,6 +21,7 @@ public final class DurableEventBusOptions {
     public DurableEventBusOptions(DurableEventBusOptions other) {
         worker = new GroupWorkerOptions(other.worker);
         group = new TopicGroupOptions(other.group);
+        partitions = other.partitions;
     }
 
     /** Returns each consumer's options, such as its concurrency and its redelivery delay. */
@@ -44,6 +47,25 @@ public final class DurableEventBusOptions {
     /** See {@link #getGroup()}. */
     public DurableEventBusOptions setGroup(TopicGroupOptions group) {
         this.group = group;
+        return this;
+    }
+
+    /**
+     * Returns the number of partitions of the topics that the bus creates. An existing topic keeps
+     * its partitions, and the bus uses all of them. The default is 1.
+     */
+    public int getPartitions() {
+        return partitions;
+    }
+
+    /** Sets the {@linkplain #getPartitions() number of partitions}, from 1 to 10,000. */
+    public DurableEventBusOptions setPartitions(int partitions) {
+        if (partitions < 1 || partitions > Partition.COUNT_MAX) {
+            throw new IllegalArgumentException(
+                    "partitions must be between 1 and %d, got %d"
+                            .formatted(Partition.COUNT_MAX, partitions));
+        }
+        this.partitions = partitions;
         return this;
     }
 }

@@ -9,6 +9,8 @@ import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.walrus.client.Place;
+import io.walrus.client.TakenEntry;
+import io.walrus.protocol.StoredRecord;
 import java.util.function.Function;
 
 /**
@@ -25,8 +27,7 @@ public final class DurableMessage<T> implements Message<T> {
     private final T body;
     private final String codecName;
     private final boolean isSend;
-    private final Place place;
-    private final int deliveries;
+    private final TakenEntry entry;
     private final Promise<Void> answer = Promise.promise();
 
     DurableMessage(
@@ -35,28 +36,40 @@ public final class DurableMessage<T> implements Message<T> {
             T body,
             String codecName,
             boolean isSend,
-            Place place,
-            int deliveries) {
+            TakenEntry entry) {
         this.address = address;
         this.headers = headers;
         this.body = body;
         this.codecName = codecName;
         this.isSend = isSend;
-        this.place = place;
-        this.deliveries = deliveries;
+        this.entry = entry;
     }
 
     /**
-     * Returns the message's place in its topic. The place is the same for every delivery and is
-     * unique until the topic is deleted, so it can be used to detect duplicates.
+     * Returns the message's place in its partition. The place is the same for every delivery, and
+     * together with {@link #partition} it is unique until the topic is deleted, so it can be used
+     * to detect duplicates.
      */
     public Place place() {
-        return place;
+        return entry.place();
+    }
+
+    /** Returns the number of the message's partition, starting at 0. */
+    public int partition() {
+        return entry.partition();
+    }
+
+    /**
+     * Returns the record that holds the message, with its topic offset and timestamp. Use it for a
+     * key or header that is not text.
+     */
+    public StoredRecord stored() {
+        return entry.stored();
     }
 
     /** Returns the number of this delivery, starting at 1. */
     public int deliveries() {
-        return deliveries;
+        return entry.deliveries();
     }
 
     @Override

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class MessageBodies {
 
     static final String BUFFER = "buffer";
+    static final String NULL = "null";
 
     /** An encoded body and the name of the codec that decodes it. */
     record Encoded(String codec, Buffer body) {}
@@ -30,7 +31,7 @@ final class MessageBodies {
 
     private static final List<Plain> PLAIN =
             List.of(
-                    new Plain("null", Void.class, body -> null),
+                    new Plain(NULL, Void.class, body -> null),
                     new Plain("string", String.class, Buffer::toString),
                     new Plain(BUFFER, Buffer.class, body -> body),
                     new Plain("jsonobject", JsonObject.class, JsonObject::new),

@@ -15,13 +15,26 @@ final class TopicCreation {
 
     private TopicCreation() {}
 
-    /** Also succeeds if the client may not create topics, whether or not the topic exists. */
-    static Future<Void> topic(WalrusClient client, String topic) {
-        return client.register(topic)
+    /**
+     * An existing topic keeps its partitions. Also succeeds if the client may not create topics,
+     * whether or not the topic exists.
+     */
+    static Future<Void> topic(WalrusClient client, String topic, int partitions) {
+        return (partitions == 1 ? client.register(topic) : partitioned(client, topic, partitions))
                 .recover(
                         failure ->
                                 isRefused(failure, ErrorCode.FORBIDDEN)
                                         ? Future.succeededFuture()
+                                        : Future.failedFuture(failure));
+    }
+
+    private static Future<Void> partitioned(WalrusClient client, String topic, int partitions) {
+        return client.partitions(topic)
+                .compose(
+                        exists -> Future.succeededFuture(),
+                        failure ->
+                                isRefused(failure, ErrorCode.NO_TOPIC)
+                                        ? client.setPartitions(topic, partitions)
                                         : Future.failedFuture(failure));
     }
 

@@ -60,8 +60,8 @@ class AddressTopicTest {
     @Test
     void emptyAndTooLongAddressesAreRefused() {
         assertThatThrownBy(() -> AddressTopic.of("")).hasMessageContaining("at least one");
-        assertThatThrownBy(() -> AddressTopic.of("/".repeat(33)))
-                .hasMessageContaining("at most 128")
-                .hasMessageContaining("got 132");
+        assertThatThrownBy(() -> AddressTopic.of("/".repeat(63)))
+                .hasMessageContaining("at most 249")
+                .hasMessageContaining("got 252");
     }
 }

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.walrus.client.CommandTransport;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,7 +24,7 @@ class AddressWriterTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final Log log = new Log();
-    private final AddressWriter writer = new AddressWriter(WalrusClient.over(vertx, log));
+    private final AddressWriter writer = new AddressWriter(WalrusClient.over(vertx, log), 1);
 
     @AfterEach
     void closeVertx() {
@@ -47,24 +47,24 @@ class AddressWriterTest {
     void tooManyWaitingMessagesAreRefused() {
         List<Future<Void>> waiting = write(0, AddressWriter.WAITING_MAX);
 
-        assertThatThrownBy(() -> await(writer.write("orders", Buffer.buffer("one more"))))
+        assertThatThrownBy(() -> await(writer.write("orders", TopicRecord.of(null, "one more"))))
                 .hasMessageContaining("65,536 messages are already waiting");
 
         log.registered.complete(Reply.ok());
         await(Future.all(waiting));
-        await(writer.write("orders", Buffer.buffer("later")));
+        await(writer.write("orders", TopicRecord.of(null, "later")));
     }
 
     @Test
     void topicThatCouldNotBeCreatedIsTriedAgain() {
-        Future<Void> first = writer.write("orders", Buffer.buffer("first"));
+        Future<Void> first = writer.write("orders", TopicRecord.of(null, "first"));
         Promise<Reply> refused = log.registered;
         log.registered = Promise.promise();
         refused.complete(new Reply.Err(ErrorCode.BUSY, "later"));
         assertThatThrownBy(() -> await(first)).hasMessageContaining("BUSY");
 
         log.registered.complete(Reply.ok());
-        await(writer.write("orders", Buffer.buffer("second")));
+        await(writer.write("orders", TopicRecord.of(null, "second")));
 
         assertThat(log.entries).containsExactly("second");
     }
@@ -72,7 +72,7 @@ class AddressWriterTest {
     private List<Future<Void>> write(int from, int to) {
         List<Future<Void>> written = new ArrayList<>();
         for (int i = from; i < to; i++) {
-            written.add(writer.write("orders", Buffer.buffer("%05d".formatted(i))));
+            written.add(writer.write("orders", TopicRecord.of(null, "%05d".formatted(i))));
         }
         return written;
     }
