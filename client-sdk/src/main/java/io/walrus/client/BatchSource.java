@@ -2,18 +2,19 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Partition;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Reads on from a place: by {@code READ}, and on servers without it entry by entry, asking the
- * topic's state at the end of a segment whether it is sealed there. One context.
+ * Reads on from a place: by {@code READR} or {@code READ}, and on servers without either entry by
+ * entry, asking the topic's state at the end of a segment whether it is sealed there. One context.
  */
 final class BatchSource {
 
     private final VerbClient client;
-    private final String topic;
+    private String topic;
     private final int bytesMax;
     private boolean serverReadsBatches = true;
     private boolean serverWaits = true;
@@ -24,13 +25,23 @@ final class BatchSource {
         this.bytesMax = bytesMax;
     }
 
+    /** Stops using the plain name, because the topic has several partitions. */
+    void namePartition() {
+        topic = Partition.of(topic).name();
+    }
+
+    /** Returns the number of partitions of the whole topic. */
+    Future<Integer> partitions() {
+        return client.partitions(topic);
+    }
+
     /** What is there from that place on; an unmoved place says that nothing is. */
     Future<EntryBatch> readFrom(Place place) {
         if (!serverReadsBatches) {
             return fetchFrom(place);
         }
         return orElse(
-                client.read(topic, place, bytesMax),
+                client.readRecords(topic, place, bytesMax),
                 () -> {
                     serverReadsBatches = false;
                     return fetchFrom(place);
@@ -42,13 +53,16 @@ final class BatchSource {
      * a part only; 0 on servers that keep everything.
      *
      * @param from where a reader stood
-     * @param next where it was sent to: a later segment
+     * @param next where it was sent to
      */
     Future<Long> missedBetween(Place from, Place next) {
+        if (from.segment() == next.segment()) {
+            return Future.succeededFuture(next.offset() - from.offset());
+        }
         return client.state(topic)
                 .map(
                         state -> {
-                            long entries = 0;
+                            long entries = next.offset();
                             for (int at = from.segment(); at < next.segment(); at++) {
                                 long read = at == from.segment() ? from.offset() : 0;
                                 entries += Math.max(0, count(state, at) - read);
@@ -76,7 +90,13 @@ final class BatchSource {
                                 time.equals(Instant.MAX)
                                         ? client.end(topic)
                                         : client.placeAt(topic, time))
-                .orElseGet(() -> Future.succeededFuture(options.getStart()));
+                .orElseGet(
+                        () ->
+                                Future.succeededFuture(
+                                        options.getStarts()
+                                                .getOrDefault(
+                                                        Partition.of(topic).index(),
+                                                        options.getStart())));
     }
 
     /** False once the server has said that it has no WAIT. */

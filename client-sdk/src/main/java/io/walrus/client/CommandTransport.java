@@ -50,9 +50,9 @@ public interface CommandTransport {
     }
 
     /**
-     * Sends a WAIT or TAKE that identifies its topic by id. The default implementation waits
+     * Sends a WAIT, TAKE or TAKER that identifies its topic by id. The default implementation waits
      * through one of the other overloads, without the ids, so it does not detect a deletion during
-     * the wait.
+     * the wait. For a TAKER, it just calls {@link #send}.
      */
     default Future<Reply> sendApart(PinnedCommand command) {
         if (command.request() instanceof GroupCommand.Take take) {
@@ -69,7 +69,7 @@ public interface CommandTransport {
 
     /**
      * Sends a WAIT and a READ like {@link #sendApart(Command.Wait, Command.Read)}, but both
-     * identify their topic by id.
+     * identify their topic by id. The second request may also be a READR.
      */
     default Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return sendApart(wait)

@@ -7,7 +7,9 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -18,8 +20,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Appends that are sent again until there is a definite answer, and stored once, with a {@link
- * TopicProducer} for each topic. Any thread may append; producers run on the client's event loop,
- * which is the transport's too.
+ * TopicProducer} for each partition. Any thread may append; producers run on the client's event
+ * loop, which is the transport's too.
  */
 final class IdempotentAppends {
 
@@ -92,7 +94,11 @@ final class IdempotentAppends {
                         bytes,
                         nanoClock.getAsLong() + timeoutNanos,
                         Contexts.currentOr(eventLoop));
-        producers.offer(topic, append).wake();
+        producers
+                .offer(
+                        TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic,
+                        append)
+                .wake();
         if (producers.areTooMany()) {
             runOnEventLoop(producers::forgetIdle);
         }

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,14 @@ final class OptionsFormat<O> {
                             options -> json(options.getStart()),
                             TopicReaderOptions::setStart,
                             OptionsFormat::place)
+                    .with(
+                            "starts",
+                            options ->
+                                    options.getStarts().isEmpty()
+                                            ? null
+                                            : json(options.getStarts()),
+                            TopicReaderOptions::setStarts,
+                            OptionsFormat::places)
                     .with(
                             "startOffset",
                             options ->
@@ -342,6 +351,25 @@ final class OptionsFormat<O> {
         } catch (ArithmeticException | NumberFormatException notALong) {
             throw expected("an integer", value);
         }
+    }
+
+    private static JsonObject json(Map<Integer, Place> places) {
+        var json = new JsonObject();
+        new TreeMap<>(places)
+                .forEach((partition, place) -> json.put(partition.toString(), json(place)));
+        return json;
+    }
+
+    private static Map<Integer, Place> places(Object value) {
+        var places = new TreeMap<Integer, Place>();
+        JsonObject json = as(JsonObject.class, "an object with a place for each partition", value);
+        for (String partition : json.fieldNames()) {
+            if (!partition.matches("[0-9]{1,9}")) {
+                throw expected("the number of a partition", partition);
+            }
+            places.put(Integer.valueOf(partition), place(json.getValue(partition)));
+        }
+        return places;
     }
 
     private static boolean flag(Object value) {

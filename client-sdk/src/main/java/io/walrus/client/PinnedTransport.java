@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -76,6 +77,22 @@ final class PinnedTransport implements CommandTransport {
                 ids,
                 () -> transport.sendApart(ids.pin(wait), ids.pin(read)),
                 () -> transport.sendApart(wait, read));
+    }
+
+    /** Replaces the ids of both requests with those of the reader's topic. */
+    @Override
+    public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
+        return incarnations.send(
+                ids,
+                () -> transport.sendApart(ids.pin(wait.request()), ids.pin(read.request())),
+                () ->
+                        transport
+                                .sendApart((Command.Wait) wait.request())
+                                .compose(
+                                        waited ->
+                                                waited instanceof Reply.Err
+                                                        ? Future.succeededFuture(waited)
+                                                        : transport.send(read.request())));
     }
 
     /** The transport belongs to the client. */

@@ -2,9 +2,11 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,7 @@ final class ReaderCursor {
     private record Write(Place next, Future<Void> done) {}
 
     private final WalrusClient client;
-    private final String topic;
+    private String topic;
     private final String name;
     private Place delivered;
 
@@ -87,14 +89,32 @@ final class ReaderCursor {
 
     /** Stores the newest place behind the commit under way; nothing to store is done at once. */
     Future<Void> commit() {
-        underWay = underWay.otherwiseEmpty().compose(done -> commitNow());
+        underWay = underWay.otherwiseEmpty().compose(done -> inPartition(this::commitNow));
         return underWay;
     }
 
     /** Fails if the cursor does not stand where this reader has left it. */
     Future<Void> look() {
-        underWay = underWay.otherwiseEmpty().compose(done -> lookNow());
+        underWay = underWay.otherwiseEmpty().compose(done -> inPartition(this::lookNow));
         return underWay;
+    }
+
+    /** Stops using the plain name, because the topic has several partitions. */
+    void namePartition() {
+        topic = Partition.of(topic).name();
+    }
+
+    /** If the topic has grown since the cursor was loaded, the cursor is that of partition 0. */
+    private Future<Void> inPartition(Supplier<Future<Void>> request) {
+        return request.get()
+                .recover(
+                        failure -> {
+                            if (!PartitionCounts.isPartitioned(failure)) {
+                                return Future.failedFuture(failure);
+                            }
+                            namePartition();
+                            return request.get();
+                        });
     }
 
     private Future<Void> lookNow() {

@@ -20,8 +20,9 @@ final class SegmentLookup {
      * @param topicId rises when a topic is deleted and created again; 0 if the server does not say
      * @param segment the open one
      * @param connection to the node that leads it, or to any node
+     * @param partitions the number of partitions of the whole topic
      */
-    record Found(long topicId, int segment, NodeConnection connection) {}
+    record Found(long topicId, int segment, NodeConnection connection, int partitions) {}
 
     private final String topic;
     private final LeaderConnections leaders;
@@ -47,7 +48,11 @@ final class SegmentLookup {
                 return leaders.to((int) number(state, "leader_node"))
                         .map(
                                 connection ->
-                                        new Found(number(state, "topic_id"), segment, connection));
+                                        new Found(
+                                                number(state, "topic_id"),
+                                                segment,
+                                                connection,
+                                                (int) Math.max(1, number(state, "partitions"))));
             }
         }
         return Future.failedFuture(AppendFailures.of(question, answer));

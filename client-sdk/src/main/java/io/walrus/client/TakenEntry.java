@@ -43,14 +43,19 @@ public record TakenEntry(
         this(place, deliveries, payload, 0, 0);
     }
 
-    static TakenEntry of(Buffer taken, Incarnation ids) {
+    /** Decodes an entry of a reply to TAKER, or to TAKE if {@code isRecord} is false. */
+    static TakenEntry of(Buffer taken, boolean isRecord, int partition, Incarnation ids) {
         Receipt receipt = Receipt.of(taken);
+        Buffer rest = Receipt.payloadOf(taken);
+        StoredRecord stored = isRecord ? StoredRecord.decode(rest) : Entry.plain(rest);
         return new TakenEntry(
                 new Place(receipt.segment(), receipt.offset()),
                 receipt.deliveries(),
-                Receipt.payloadOf(taken),
+                stored.record().payload(),
                 ids.topicId(),
-                ids.groupId());
+                ids.groupId(),
+                partition,
+                stored);
     }
 
     Receipt receipt() {

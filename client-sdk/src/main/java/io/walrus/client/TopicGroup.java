@@ -1,13 +1,17 @@
 package io.walrus.client;
 
+import static io.walrus.client.GroupRequests.accepted;
+
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.GroupRequests.Origin;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -17,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -27,6 +32,9 @@ import java.util.stream.Collectors;
  *
  * <p>A worker holds an entry for a limited time. If the hold expires, the entry is redelivered, so
  * it may be processed more than once. Handlers must be idempotent.
+ *
+ * <p>On the plain name of a topic, the group covers all partitions, including those that are added
+ * later.
  *
  * <p>Every method may be called from any thread. Futures complete and fail like those of {@link
  * WalrusClient}.
@@ -40,26 +48,20 @@ public final class TopicGroup {
 
     private final Vertx vertx;
     private final WalrusClient client;
-    private final Incarnations incarnations;
+    private final GroupRequests requests;
     private final String topic;
     private final String name;
-    private final AckBatches acks;
+    private final Map<Integer, AckBatches> acksByPartition = new ConcurrentHashMap<>();
 
     /** The entries that running streams keep alive for their handlers. */
     private final Set<HeldEntries> streams = ConcurrentHashMap.newKeySet();
 
-    TopicGroup(
-            Vertx vertx,
-            WalrusClient client,
-            Incarnations incarnations,
-            String topic,
-            String name) {
+    TopicGroup(Vertx vertx, WalrusClient client, GroupRequests requests) {
         this.vertx = vertx;
         this.client = client;
-        this.incarnations = incarnations;
-        this.topic = topic;
-        this.name = name;
-        this.acks = new AckBatches(this::sendAcknowledgements);
+        this.requests = requests;
+        this.topic = requests.topic();
+        this.name = requests.name();
     }
 
     /**
@@ -74,7 +76,7 @@ public final class TopicGroup {
         // Checks the options here, where the caller gets the exception.
         GroupCommand asGiven = settingsCommand(given);
         if (given.isStartingAtEnd()) {
-            return client.end(topic).compose(end -> create(given.setStart(end)));
+            return createAtEnd(given);
         }
         if (given.isComplete()) {
             return done(asGiven);
@@ -93,10 +95,37 @@ public final class TopicGroup {
                                                                                 reply))))));
     }
 
+    private Future<Void> createAtEnd(TopicGroupOptions options) {
+        return client.end(topic)
+                .compose(
+                        end -> create(new TopicGroupOptions(options).setStart(end)),
+                        failure ->
+                                PartitionCounts.isPartitioned(failure)
+                                        ? createAtEachEnd(options)
+                                        : Future.failedFuture(failure));
+    }
+
+    /** Partition 0 comes first, because partitions that are added later inherit its groups. */
+    private Future<Void> createAtEachEnd(TopicGroupOptions options) {
+        return client.partitions(topic)
+                .compose(
+                        count -> {
+                            Future<Void> created = Future.succeededFuture();
+                            for (int index = 0; index < count; index++) {
+                                TopicGroup one =
+                                        client.group(new Partition(topic, index).name(), name);
+                                created = created.compose(done -> one.create(options));
+                            }
+                            return created;
+                        })
+                // Covers any partition that was added before partition 0 had the group.
+                .compose(done -> create(new TopicGroupOptions(options).setStart(Place.FIRST)));
+    }
+
     /** A node of an earlier release hides a group from a token that may only administer it. */
     private static boolean hasNoSettingsToKeep(Reply state) {
         return state instanceof Reply.Err err
-                && (isDeleted(err.code()) || err.code() == ErrorCode.FORBIDDEN);
+                && (GroupRequests.isDeleted(err.code()) || err.code() == ErrorCode.FORBIDDEN);
     }
 
     private GroupCommand settingsCommand(TopicGroupOptions options) {
@@ -108,54 +137,23 @@ public final class TopicGroup {
                         options.getStart().segment(),
                         options.getStart().offset(),
                         options.getDeliveriesMax(),
-                        letters.isEmpty() ? topic + "." + name + ".dead" : letters);
+                        letters.isEmpty()
+                                ? Partition.of(topic).topic() + "." + name + ".dead"
+                                : letters);
         return options.isOrderedByKey() ? new GroupCommand.SetByKey(settings) : settings;
     }
 
     /**
      * Takes entries from the group. These may be new entries, entries that were given back, or
-     * entries whose hold has expired.
+     * entries whose hold has expired. Each call returns entries of one partition, and the
+     * partitions take turns.
      *
      * @param options how many entries to take, how long to hold them, and how long to wait for them
      * @return a future with the entries, or with an empty list if none became available during the
      *     wait
      */
     public Future<List<TakenEntry>> take(TakeOptions options) {
-        GroupCommand.Take take = takeCommand(options);
-        return incarnations
-                .of(stateCommand())
-                .map(
-                        ids ->
-                                take(ids, take)
-                                        .recover(
-                                                failure ->
-                                                        isDeleted(failure)
-                                                                ? lookUpAndTake(take)
-                                                                : Future.failedFuture(failure)))
-                .orElseGet(() -> lookUpAndTake(take));
-    }
-
-    private Future<List<TakenEntry>> lookUpAndTake(GroupCommand.Take take) {
-        GroupCommand.State question = stateCommand();
-        return client.send(question)
-                .compose(
-                        reply -> {
-                            Incarnation ids = Incarnation.answerTo(question, reply);
-                            incarnations.remember(question, ids);
-                            return take(ids, take);
-                        });
-    }
-
-    private Future<List<TakenEntry>> take(Incarnation ids, GroupCommand.Take take) {
-        return ask(
-                ids,
-                take,
-                reply ->
-                        reply instanceof Reply.Entries some
-                                ? some.entries().stream()
-                                        .map(one -> TakenEntry.of(one, ids))
-                                        .toList()
-                                : List.of());
+        return requests.take(takeCommand(options));
     }
 
     private GroupCommand.Take takeCommand(TakeOptions options) {
@@ -182,15 +180,31 @@ public final class TopicGroup {
      */
     public Future<Void> acknowledge(List<TakenEntry> entries) {
         var parts = new ArrayList<Future<Void>>();
-        byIncarnation(entries).forEach((ids, some) -> parts.add(acks.add(ids, receipts(some))));
+        byOrigin(entries)
+                .forEach(
+                        (origin, some) ->
+                                parts.add(
+                                        acksOf(origin.partition())
+                                                .add(origin.ids(), receipts(some))));
         return Contexts.onCaller(parts.size() == 1 ? parts.get(0) : Future.join(parts).mapEmpty());
     }
 
+    private AckBatches acksOf(int partition) {
+        return acksByPartition.computeIfAbsent(
+                partition,
+                index ->
+                        new AckBatches(
+                                (ids, receipts) ->
+                                        sendAcknowledgements(new Origin(index, ids), receipts)));
+    }
+
     /** Later acknowledgements wait for this reply, so it must not go to a blocked worker thread. */
-    private Future<Void> sendAcknowledgements(Incarnation ids, List<Receipt> receipts) {
-        var command = new GroupCommand.Acknowledge(topic, name, receipts);
+    private Future<Void> sendAcknowledgements(Origin origin, List<Receipt> receipts) {
         Context caller = Vertx.currentContext();
-        Supplier<Future<Void>> send = () -> ask(ids, command, reply -> null);
+        Supplier<Future<Void>> send =
+                () ->
+                        requests.ask(origin, at -> new GroupCommand.Acknowledge(at, name, receipts))
+                                .mapEmpty();
         return caller == null ? send.get() : Contexts.callFrom(Contexts.eventLoopOf(caller), send);
     }
 
@@ -207,9 +221,9 @@ public final class TopicGroup {
             List<TakenEntry> entries, int delayMillis, String why) {
         return askForLateOnes(
                 entries,
-                some ->
+                (at, some) ->
                         new GroupCommand.GiveBack(
-                                topic,
+                                at,
                                 name,
                                 delayMillis,
                                 some.stream().map(one -> one.receipt().because(why)).toList()));
@@ -228,7 +242,8 @@ public final class TopicGroup {
 
     Future<List<TakenEntry>> extendHolds(List<TakenEntry> entries, int holdMillis) {
         return askForLateOnes(
-                entries, some -> new GroupCommand.Extend(topic, name, holdMillis, receipts(some)));
+                entries,
+                (at, some) -> new GroupCommand.Extend(at, name, holdMillis, receipts(some)));
     }
 
     void track(HeldEntries held) {
@@ -240,16 +255,14 @@ public final class TopicGroup {
     }
 
     private Future<List<TakenEntry>> askForLateOnes(
-            List<TakenEntry> entries, Function<List<TakenEntry>, GroupCommand> request) {
+            List<TakenEntry> entries, BiFunction<String, List<TakenEntry>, GroupCommand> request) {
         var parts = new ArrayList<Future<List<TakenEntry>>>();
-        byIncarnation(entries)
+        byOrigin(entries)
                 .forEach(
-                        (ids, some) ->
+                        (origin, some) ->
                                 parts.add(
-                                        ask(
-                                                ids,
-                                                request.apply(some),
-                                                reply -> lateOnes(some, reply))));
+                                        requests.ask(origin, at -> request.apply(at, some))
+                                                .map(reply -> lateOnes(some, reply))));
         return parts.size() == 1
                 ? parts.get(0)
                 : Future.join(parts)
@@ -260,14 +273,13 @@ public final class TopicGroup {
                                                 .toList());
     }
 
-    private static Map<Incarnation, List<TakenEntry>> byIncarnation(List<TakenEntry> entries) {
+    private static Map<Origin, List<TakenEntry>> byOrigin(List<TakenEntry> entries) {
         if (entries.size() == 1) {
-            return Map.of(entries.get(0).incarnation(), entries);
+            return Map.of(Origin.of(entries.get(0)), entries);
         }
         return entries.stream()
                 .collect(
-                        Collectors.groupingBy(
-                                TakenEntry::incarnation, LinkedHashMap::new, Collectors.toList()));
+                        Collectors.groupingBy(Origin::of, LinkedHashMap::new, Collectors.toList()));
     }
 
     private static List<Receipt> receipts(List<TakenEntry> entries) {
@@ -354,34 +366,6 @@ public final class TopicGroup {
 
     private <T> Future<T> ask(Command command, Function<Reply, T> read) {
         return client.send(command).map(reply -> read.apply(accepted(command, reply)));
-    }
-
-    private <T> Future<T> ask(Incarnation ids, GroupCommand command, Function<Reply, T> read) {
-        return incarnations
-                .send(ids, () -> client.send(ids.pin(command)), () -> client.send(command))
-                .map(
-                        reply -> {
-                            if (reply instanceof Reply.Err err && isDeleted(err.code())) {
-                                incarnations.forget(stateCommand(), ids);
-                            }
-                            return read.apply(accepted(command, reply));
-                        });
-    }
-
-    private static Reply accepted(Command command, Reply reply) {
-        if (reply instanceof Reply.Err err) {
-            throw WalrusClientException.refused(command, err);
-        }
-        return reply;
-    }
-
-    private static boolean isDeleted(Throwable failure) {
-        return failure instanceof WalrusClientException refused
-                && refused.errorCode().filter(TopicGroup::isDeleted).isPresent();
-    }
-
-    private static boolean isDeleted(ErrorCode code) {
-        return code == ErrorCode.NO_GROUP || code == ErrorCode.NO_TOPIC;
     }
 
     @Override

@@ -5,7 +5,9 @@ import io.vertx.core.Future;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -13,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The appends of one topic, in order, each stored once.
+ * The appends of one partition, in order, each stored once.
  *
  * <p>Each append is numbered and sent to the segment that is open. As soon as one fails, nothing
  * more is sent until all in flight are answered. Then the producer asks for the open segment,
@@ -62,6 +64,9 @@ final class TopicProducer {
     /** Which topic of that name it belongs to. */
     private long topicId;
 
+    /** Addresses this partition alone, even if the topic has grown since an append was sent. */
+    private String partitionName;
+
     private boolean needsRecovery;
 
     /** A lookup or a pause is in progress: nothing is sent meanwhile. */
@@ -76,6 +81,7 @@ final class TopicProducer {
     TopicProducer(
             String topic, IdempotentAppends owner, NodeConnection any, LeaderConnections leaders) {
         this.topic = topic;
+        this.partitionName = topic;
         this.owner = owner;
         this.any = any;
         this.leaders = leaders;
@@ -176,7 +182,24 @@ final class TopicProducer {
         segment = found.segment();
         topicId = found.topicId();
         connection = found.connection();
+        partitionName = found.partitions() > 1 ? Partition.of(topic).name() : topic;
+        if (found.partitions() > 1) {
+            refuseUnrouted(found.partitions());
+        }
         resume();
+    }
+
+    /** The node would refuse these too, but only one for each round of recovery. */
+    private void refuseUnrouted(int partitions) {
+        for (PendingAppend append : appends.waiting()) {
+            if (!append.isOutcomeUnknown() && !TopicName.hasPartition(append.plain.topic())) {
+                fail(
+                        append,
+                        WalrusClientException.refused(
+                                append.plain,
+                                Partition.refusal(append.plain.verb(), topic, partitions)));
+            }
+        }
     }
 
     private void onLookupFailed(Throwable cause) {
@@ -208,7 +231,7 @@ final class TopicProducer {
             find(older);
         } else if (!open.isEmpty()) {
             isRepeating = true;
-            open.forEach(append -> send(append, append.numbered(topic)));
+            open.forEach(append -> send(append, append.numbered(partitionName)));
         } else if (!isRepeating || !appends.isAnySent()) {
             isRepeating = false;
             sendNew();
@@ -335,7 +358,7 @@ final class TopicProducer {
     }
 
     private Future<Optional<Place>> find(PendingAppend append, long askedNanos) {
-        return lookup.find(topic, append.sent(), topicId)
+        return lookup.find(partitionName, append.sent(), topicId)
                 .onComplete(
                         place -> onFound(append, place),
                         why -> onFindFailed(append, why, askedNanos));
@@ -397,8 +420,10 @@ final class TopicProducer {
         advance();
     }
 
+    /** After {@code PARTITIONED}, the next lookup decides what happens to each append. */
     private boolean isPermanent(WalrusClientException failure) {
-        return AppendFailures.isPermanent(failure, owner.givesUpConnecting());
+        return !PartitionCounts.isPartitioned(failure)
+                && AppendFailures.isPermanent(failure, owner.givesUpConnecting());
     }
 
     private void giveUp(PendingAppend append, WalrusClientException failure) {

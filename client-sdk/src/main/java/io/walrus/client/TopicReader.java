@@ -8,8 +8,11 @@ import io.vertx.core.Vertx;
 import io.vertx.core.streams.Pipe;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
+import io.walrus.protocol.Partition;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Collector;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A stream of a topic's entries in order, across its segments. It does not move the shared cursor.
  *
+ * <p>The plain name of a topic covers all its partitions, including those that are added while the
+ * reader runs. The entries of each partition arrive in order, and the partitions take turns.
+ *
  * <p>The first request is sent when a handler is set, unless the reader is paused. At most one
- * batch is buffered. At the end of the topic the reader waits for more entries.
+ * batch is buffered, or 13 if the topic has several partitions. At the end of the topic the reader
+ * waits for more entries.
  *
  * <p>With a named cursor, the reader starts at that cursor and commits the entries whose handler
  * has returned, so each entry is delivered at least once. If the handler throws, the stream ends at
@@ -38,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("exports")
 public final class TopicReader implements ReadStream<Entry> {
 
-    private static final int WAIT_MILLIS = 20_000;
+    static final int WAIT_MILLIS = 20_000;
 
     /** How often a reader that has nothing to commit checks whether its cursor was moved. */
     private static final int LOOK_MILLIS = 2_000;
@@ -46,28 +53,45 @@ public final class TopicReader implements ReadStream<Entry> {
     private final Vertx vertx;
     private final Context context;
     private final TopicReaderOptions options;
-    private final PinnedTransport transport;
-    private final BatchSource source;
+    private final String topic;
+    private final BiFunction<String, Long, PinnedTransport> transports;
     private final RetryPolicy policy;
     private final PullStream<Entry> stream;
-    private final @Nullable ReaderCursor cursor;
+    private final boolean hasCursor;
     private volatile @Nullable Handler<Long> missedHandler;
+
+    /** By partition, or only the one that the name addresses. Confined to the context. */
+    private final List<PartitionReader> partitions = new ArrayList<>();
 
     /** The write that a pipe has started for the entry being handled. Confined to the context. */
     private @Nullable Future<Void> pipedWrite;
 
-    TopicReader(Vertx vertx, PinnedTransport transport, String topic, TopicReaderOptions options) {
-        var client = new VerbClient(vertx, transport);
-
+    /**
+     * @param transports creates the transport for a partition's name and id
+     */
+    TopicReader(
+            Vertx vertx,
+            BiFunction<String, Long, PinnedTransport> transports,
+            String topic,
+            TopicReaderOptions options) {
         this.context = Contexts.ofCaller(vertx);
         this.vertx = context.owner();
-        this.transport = transport;
+        this.transports = transports;
+        this.topic = topic;
         this.options = options;
-        this.source = new BatchSource(client, topic, options.getReadBytesMax());
+        this.hasCursor = !options.getCursor().isEmpty();
         this.policy = RetryPolicy.of(options);
         this.stream = new PullStream<>(context, "reader of " + topic, policy, new Reads());
-        boolean isNamed = !options.getCursor().isEmpty();
-        this.cursor = isNamed ? new ReaderCursor(client, topic, options.getCursor()) : null;
+        partitions.add(open(topic, options.getTopicId(), options));
+    }
+
+    private PartitionReader open(String name, long topicId, TopicReaderOptions start) {
+        return new PartitionReader(
+                vertx,
+                transports.apply(name, topicId),
+                name,
+                start,
+                () -> stream.isStopped() ? null : missedHandler);
     }
 
     /**
@@ -129,7 +153,7 @@ public final class TopicReader implements ReadStream<Entry> {
     @Override
     public Pipe<Entry> pipe() {
         Pipe<Entry> pipe = ReadStream.super.pipe();
-        return cursor == null
+        return !hasCursor
                 ? pipe
                 : new ObservedPipe<>(pipe, write -> pipedWrite = write, this::commitAfterPipe);
     }
@@ -141,7 +165,7 @@ public final class TopicReader implements ReadStream<Entry> {
     @Override
     public Stream<Entry> blockingStream() {
         Stream<Entry> entries =
-                cursor == null
+                !hasCursor
                         ? ReadStream.super.blockingStream()
                         : BlockingDestination.streamOf(pipe());
         return entries.onClose(() -> handler(null));
@@ -171,13 +195,13 @@ public final class TopicReader implements ReadStream<Entry> {
      *     kept, and a new reader starts there.
      */
     public Future<Void> commit() {
-        if (cursor == null) {
+        if (!hasCursor) {
             return Future.failedFuture(
                     new IllegalStateException(
                             "the reader has no cursor; set one with TopicReaderOptions.setCursor"));
         }
         Promise<Void> committed = Promise.promise();
-        Contexts.run(context, () -> cursor.commit().onComplete(committed));
+        Contexts.run(context, () -> eachCursor(ReaderCursor::commit).onComplete(committed));
         return Contexts.onCaller(committed.future());
     }
 
@@ -191,11 +215,22 @@ public final class TopicReader implements ReadStream<Entry> {
         return options.getCommitMillis() > 0 ? commit() : Future.succeededFuture();
     }
 
+    private Future<Void> eachCursor(Function<ReaderCursor, Future<Void>> request) {
+        var requests = new ArrayList<Future<Void>>();
+        for (PartitionReader partition : partitions) {
+            ReaderCursor cursor = partition.cursor();
+            if (cursor != null) {
+                requests.add(request.apply(cursor));
+            }
+        }
+        return requests.size() == 1 ? requests.get(0) : Future.join(requests).mapEmpty();
+    }
+
     /** Reads batches and commits the cursor. Confined to the context. */
     private final class Reads implements PullStream.Source<Entry> {
 
-        /** Null until the start has been resolved. */
-        private @Nullable Place next;
+        /** Null while the topic is assumed to have one partition. */
+        private @Nullable MergedReads merged;
 
         /** The reader has reached the end of the topic, so each read waits for entries first. */
         private boolean isFollowing;
@@ -205,77 +240,32 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public Future<List<Entry>> pull(long demand) {
-            Place from = next;
-            if (from == null) {
-                return transport
-                        .pin()
-                        .compose(pinned -> cursor == null ? source.start(options) : cursor.load())
-                        .map(this::begin);
+            if (merged != null) {
+                return merged.pull();
             }
-            return read(from)
-                    .compose(batch -> reportMissed(from, batch))
-                    .map(batch -> moveOn(from, batch))
-                    .onFailure(failure -> isFollowing = false);
-        }
-
-        private List<Entry> begin(Place start) {
-            next = start;
-            if (cursor != null && options.getCommitMillis() > 0 && !stream.isStopped()) {
-                timers =
-                        List.of(
-                                every(options.getCommitMillis(), cursor::commit),
-                                every(LOOK_MILLIS, cursor::look));
-            }
-            return List.of();
-        }
-
-        /** A transient failure is left to the next tick. Any other failure ends the stream. */
-        private long every(int millis, Supplier<Future<Void>> request) {
-            return vertx.setPeriodic(
-                    millis,
-                    tick ->
-                            request.get()
-                                    .onFailure(
-                                            failure -> {
-                                                if (!policy.isTransient(failure)) {
-                                                    stream.abort(failure);
-                                                }
-                                            }));
-        }
-
-        private Future<EntryBatch> read(Place from) {
-            if (!isFollowing) {
-                return source.readFrom(from);
-            }
-            if (source.canWait()) {
-                return source.waitAndReadFrom(from, WAIT_MILLIS);
-            }
-            return emptyPolls == 0
-                    ? source.readFrom(from)
-                    : Contexts.delay(context, policy.pollMillis(emptyPolls - 1))
-                            .compose(elapsed -> source.readFrom(from));
-        }
-
-        /** If the read ended in a later segment, entries in between may have been removed. */
-        private Future<EntryBatch> reportMissed(Place from, EntryBatch batch) {
-            Handler<Long> current = missedHandler;
-            boolean isBeginning = from.equals(Place.FIRST) && cursor == null;
-            if (current == null || isBeginning || batch.next().segment() == from.segment()) {
-                return Future.succeededFuture(batch);
-            }
-            return source.missedBetween(from, batch.next())
-                    .map(
-                            missed -> {
-                                if (missed > 0 && !stream.isStopped()) {
-                                    current.handle(missed);
-                                }
-                                return batch;
+            PartitionReader only = partitions.get(0);
+            return read(only)
+                    .map(entries -> moveOn(only, entries))
+                    .recover(
+                            failure -> {
+                                isFollowing = false;
+                                return PartitionCounts.isPartitioned(failure)
+                                        ? spread(only, failure)
+                                        : Future.failedFuture(failure);
                             });
         }
 
-        private List<Entry> moveOn(Place from, EntryBatch batch) {
-            next = batch.next();
-            if (!batch.next().equals(from)) {
+        private Future<List<Entry>> read(PartitionReader only) {
+            if (!isFollowing || only.canWait() || emptyPolls == 0) {
+                return only.read(isFollowing ? WAIT_MILLIS : 0);
+            }
+            return Contexts.delay(context, policy.pollMillis(emptyPolls - 1))
+                    .compose(elapsed -> only.read(0));
+        }
+
+        private List<Entry> moveOn(PartitionReader only, List<Entry> entries) {
+            startCommitting();
+            if (!only.isAtEnd()) {
                 emptyPolls = 0;
             } else if (options.isEndingAtEnd()) {
                 stream.exhaust();
@@ -283,11 +273,73 @@ public final class TopicReader implements ReadStream<Entry> {
                 isFollowing = true;
                 emptyPolls++;
             }
-            return batch.entries();
+            return entries;
+        }
+
+        /** The topic has several partitions, either from the start or since the last read. */
+        private Future<List<Entry>> spread(PartitionReader first, Throwable refusal) {
+            boolean startsInOnePartition =
+                    !hasCursor
+                            && options.getStartTime().isEmpty()
+                            && (options.getStartOffset().isPresent()
+                                    || !options.getStart().equals(Place.FIRST));
+            if (startsInOnePartition && !first.hasRead()) {
+                return Future.failedFuture(refusal);
+            }
+            // A partition that is added after the start has only newer entries, so all are read.
+            var fromFirst = new TopicReaderOptions(options).setStarts(options.getStarts());
+            TopicReaderOptions start = first.isStarted() ? fromFirst : options;
+            int count = WalrusClientException.partitionsIn(refusal).orElseThrow();
+            first.namePartition();
+            while (partitions.size() < count) {
+                partitions.add(openPartition(partitions.size(), start));
+            }
+            merged =
+                    new MergedReads(
+                            context,
+                            stream,
+                            options,
+                            partitions,
+                            index -> openPartition(index, fromFirst));
+            startCommitting();
+            return Future.succeededFuture(List.of());
+        }
+
+        private PartitionReader openPartition(int index, TopicReaderOptions start) {
+            return open(new Partition(topic, index).name(), 0, start);
+        }
+
+        private void startCommitting() {
+            if (hasCursor
+                    && timers.isEmpty()
+                    && options.getCommitMillis() > 0
+                    && !stream.isStopped()) {
+                timers =
+                        List.of(
+                                every(options.getCommitMillis(), ReaderCursor::commit),
+                                every(LOOK_MILLIS, ReaderCursor::look));
+            }
+        }
+
+        /** A transient failure is left to the next tick. Any other failure ends the stream. */
+        private long every(int millis, Function<ReaderCursor, Future<Void>> request) {
+            return vertx.setPeriodic(
+                    millis,
+                    tick ->
+                            eachCursor(
+                                    cursor ->
+                                            request.apply(cursor)
+                                                    .onFailure(
+                                                            failure -> {
+                                                                if (!policy.isTransient(failure)) {
+                                                                    stream.abort(failure);
+                                                                }
+                                                            })));
         }
 
         @Override
         public void onHandled(Entry entry) {
+            ReaderCursor cursor = partitions.get(merged == null ? 0 : entry.partition()).cursor();
             if (cursor != null) {
                 cursor.delivered(new Place(entry.segment(), entry.nextOffset()), pipedWrite);
                 pipedWrite = null;
@@ -296,11 +348,14 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public Future<?> close() {
-            if (cursor == null || timers.isEmpty()) {
+            if (merged != null) {
+                merged.close();
+            }
+            if (timers.isEmpty()) {
                 return Future.succeededFuture();
             }
             timers.forEach(vertx::cancelTimer);
-            return cursor.commit();
+            return eachCursor(ReaderCursor::commit);
         }
     }
 }

@@ -1,8 +1,10 @@
 package io.walrus.client;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -14,6 +16,7 @@ import java.util.OptionalLong;
 public final class TopicReaderOptions {
 
     private Place start = Place.FIRST;
+    private Map<Integer, Place> starts = Map.of();
     private Instant startTime;
     private OptionalLong startOffset = OptionalLong.empty();
     private long topicId;
@@ -32,6 +35,7 @@ public final class TopicReaderOptions {
     /** Creates a copy of the given options. */
     public TopicReaderOptions(TopicReaderOptions other) {
         start = other.start;
+        starts = other.starts;
         startTime = other.startTime;
         startOffset = other.startOffset;
         topicId = other.topicId;
@@ -63,14 +67,33 @@ public final class TopicReaderOptions {
     }
 
     /**
-     * Sets the place of the first entry to read, and clears the start time and the start offset. A
-     * place other than {@link Place#FIRST} belongs to one partition, so a reader of several
-     * partitions fails with it.
+     * Sets the place of the first entry to read, and clears the other start settings. A place other
+     * than {@link Place#FIRST} belongs to one partition, so a reader of several partitions needs
+     * {@link #setStarts}.
      */
     public TopicReaderOptions setStart(Place start) {
         this.start = start;
+        this.starts = Map.of();
         this.startTime = null;
         this.startOffset = OptionalLong.empty();
+        return this;
+    }
+
+    /** Returns the place of the first entry to read in each partition. The default is empty. */
+    public Map<Integer, Place> getStarts() {
+        return starts;
+    }
+
+    /**
+     * Sets the place of the first entry to read in each partition, and clears the other start
+     * settings. A partition that is not listed is read from its first entry.
+     */
+    public TopicReaderOptions setStarts(Map<Integer, Place> placesByPartition) {
+        Map<Integer, Place> copy = Map.copyOf(placesByPartition);
+        // The constructor checks the number.
+        copy.keySet().forEach(index -> new Partition("topic", index));
+        setStart(Place.FIRST);
+        this.starts = copy;
         return this;
     }
 
@@ -218,7 +241,7 @@ public final class TopicReaderOptions {
      * of {@link TopicName}.
      */
     public TopicReaderOptions setCursor(String cursor) {
-        this.cursor = cursor.isEmpty() ? cursor : TopicName.check(cursor);
+        this.cursor = cursor.isEmpty() ? cursor : TopicName.checkCursor(cursor);
         return this;
     }
 

@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -32,6 +33,8 @@ final class VerbClient implements WalrusClient {
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
     private final RecordFallback fallback = new RecordFallback(System::nanoTime);
+    private final PartitionCounts counts = new PartitionCounts(this::partitions, System::nanoTime);
+    private final PartitionRouter router;
 
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
@@ -44,6 +47,7 @@ final class VerbClient implements WalrusClient {
         this.vertx = vertx;
         this.transport = transport;
         this.appends = appends;
+        this.router = new PartitionRouter(Contexts.eventLoopOf(vertx.getOrCreateContext()), counts);
     }
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
@@ -93,7 +97,40 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Void> put(String topic, Buffer payload) {
         var put = new Command.Put(topic, payload);
+        return router.send(
+                topic,
+                payload.length(),
+                false,
+                known -> known == null ? putWhole(put) : putSplit(put, known));
+    }
+
+    /**
+     * A node routes a PUT itself, but refuses a batch on the plain name of a partitioned topic. A
+     * PUT could then overtake the batch, so it is sent as a batch too.
+     */
+    private Future<Void> putWhole(Command.Put put) {
+        return appends == null && router.mayReroute(put.topic())
+                ? append(new Command.AppendBatch(put.topic(), put.entries())).mapEmpty()
+                : put(put);
+    }
+
+    private Future<Void> putSplit(Command.Put put, PartitionCounts.Known known) {
+        Buffer key = KeyedEntry.keyOf(TopicRecord.of(put.payload()));
+        int index =
+                key == null
+                        ? known.sticky().withoutKey(put.payload().length(), known.count())
+                        : Partitioner.ofKey(key, known.count());
+        return watched(
+                put.topic(),
+                put(new Command.Put(new Partition(put.topic(), index).name(), put.payload())));
+    }
+
+    private Future<Void> put(Command.Put put) {
         return appends == null ? done(put) : appends.append(put).mapEmpty();
+    }
+
+    private <T> Future<T> watched(String topic, Future<T> append) {
+        return append.andThen(answer -> counts.forgetIfDeleted(topic, answer.cause()));
     }
 
     @Override
@@ -132,7 +169,23 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<List<RecordPlace>> appendRecords(String topic, List<TopicRecord> records) {
-        return new RecordBatch(topic, records, this::append).appendWhole();
+        var batch = new RecordBatch(TopicName.check(topic), records, this::append);
+        return router.send(
+                topic,
+                batch.bytes(),
+                true,
+                known ->
+                        known == null
+                                ? batch.appendWhole()
+                                : watched(topic, batch.appendSplit(known.count(), known.sticky())));
+    }
+
+    @Override
+    public Future<Void> setPartitions(String topic, int count) {
+        // The lookup lets the next append use the new number, even if the leaders learn it later.
+        return WalrusClient.super
+                .setPartitions(topic, count)
+                .compose(done -> counts.lookUp(topic).otherwiseEmpty().mapEmpty());
     }
 
     private Future<Place> append(Command.OnTopic command) {
@@ -170,14 +223,24 @@ final class VerbClient implements WalrusClient {
                 () -> read(topic, from, bytesMax));
     }
 
-    /**
-     * As {@link #waitFor} and then {@link #read(String, Place, int)}, in one round trip if
-     * possible.
-     */
+    /** As {@link #waitFor} and then {@link #readRecords}, in one round trip if possible. */
     Future<EntryBatch> waitAndRead(String topic, Place from, int bytesMax, int timeoutMillis) {
         var wait = new Command.Wait(topic, from.segment(), from.offset(), timeoutMillis);
-        var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
-        return read(transport.sendApart(wait, read), read, reply -> batchFrom(read, from, reply));
+        var records = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
+        var payloads = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        // The ids are filled in by the reader's transport.
+        return fallback.send(
+                () ->
+                        read(
+                                transport.sendApart(
+                                        Incarnation.ANY.pin(wait), Incarnation.ANY.pin(records)),
+                                records,
+                                reply -> batchFrom(records, from, reply)),
+                () ->
+                        read(
+                                transport.sendApart(wait, payloads),
+                                payloads,
+                                reply -> batchFrom(payloads, from, reply)));
     }
 
     private static EntryBatch batchFrom(Command.OnTopic read, Place from, Reply reply) {
@@ -271,7 +334,7 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> delete(String topic) {
-        return done(new Command.Delete(topic));
+        return done(new Command.Delete(topic)).andThen(answer -> counts.forget(topic));
     }
 
     @Override
@@ -282,10 +345,11 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public TopicReader reader(String topic, TopicReaderOptions options) {
-        var pinned =
-                new PinnedTransport(
-                        transport, incarnations, TopicName.check(topic), options.getTopicId());
-        return new TopicReader(vertx, pinned, topic, new TopicReaderOptions(options));
+        return new TopicReader(
+                vertx,
+                (name, id) -> new PinnedTransport(transport, incarnations, name, id),
+                TopicName.check(topic),
+                new TopicReaderOptions(options));
     }
 
     @Override
@@ -296,7 +360,14 @@ final class VerbClient implements WalrusClient {
     @Override
     public TopicGroup group(String topic, String name) {
         return new TopicGroup(
-                vertx, this, incarnations, TopicName.check(topic), TopicName.check(name));
+                vertx,
+                this,
+                new GroupRequests(
+                        this,
+                        incarnations,
+                        counts,
+                        TopicName.check(topic),
+                        TopicName.checkCursor(name)));
     }
 
     @Override
@@ -312,9 +383,12 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Reply> send(Command command) {
         if (command instanceof PinnedCommand pinned
-                && pinned.verb() == Verb.TAKE
+                && (pinned.verb() == Verb.TAKE || pinned.verb() == Verb.TAKER)
                 && pinned.waitMillis() > 0) {
             return transport.sendApart(pinned);
+        }
+        if (command instanceof GroupCommand.TakeRecords take && take.waitMillis() > 0) {
+            return transport.sendApart(Incarnation.ANY.pin(take));
         }
         return command instanceof GroupCommand.Take take && take.waitMillis() > 0
                 ? transport.sendApart(take)
@@ -324,7 +398,12 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Void> close() {
         return Contexts.closingOnCaller(
-                appends == null ? transport.close() : appends.close().eventually(transport::close));
+                router.close()
+                        .compose(
+                                drained ->
+                                        appends == null
+                                                ? transport.close()
+                                                : appends.close().eventually(transport::close)));
     }
 
     private Future<Void> done(Command command) {

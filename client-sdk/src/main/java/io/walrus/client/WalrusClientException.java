@@ -2,9 +2,12 @@ package io.walrus.client;
 
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -170,6 +173,19 @@ public final class WalrusClientException extends RuntimeException {
 
     static boolean hasCode(@Nullable Throwable failure, ErrorCode code) {
         return failure instanceof WalrusClientException known && known.errorCode == code;
+    }
+
+    /**
+     * Returns the number of partitions if a node refused the plain name of a topic with several.
+     */
+    static OptionalInt partitionsIn(@Nullable Throwable failure) {
+        if (!hasCode(failure, ErrorCode.BAD_REQUEST)) {
+            return OptionalInt.empty();
+        }
+        // The node's text follows the code.
+        String message = String.valueOf(Objects.requireNonNull(failure).getMessage());
+        return Partition.countInRefusal(
+                ErrorCode.BAD_REQUEST, message.substring(message.indexOf(' ') + 1));
     }
 
     static boolean isClosed(Throwable failure) {

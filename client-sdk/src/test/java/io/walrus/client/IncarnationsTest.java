@@ -40,7 +40,7 @@ class IncarnationsTest {
         work();
 
         assertThat(server.received)
-                .containsExactly("GROUP", "4 5 TAKE", "4 5 ACK", "4 5 TAKE", "4 5 ACK");
+                .containsExactly("GROUP", "4 5 TAKER", "4 5 ACK", "4 5 TAKER", "4 5 ACK");
     }
 
     @Test
@@ -54,14 +54,23 @@ class IncarnationsTest {
     }
 
     @Test
-    void oldNodeIsOfferedThePrefixOnce() {
+    void oldNodeIsNotOfferedThePrefixAgain() {
         server.knowsPrefix = false;
 
         work();
         read();
 
         assertThat(server.received)
-                .containsExactly("GROUP", "4 5 TAKE", "TAKE", "ACK", "STATE", "READ");
+                .containsExactly(
+                        "GROUP",
+                        "4 5 TAKER",
+                        "0 0 TAKER",
+                        "4 5 TAKE",
+                        "TAKE",
+                        "ACK",
+                        "STATE",
+                        "READR",
+                        "READ");
     }
 
     @Test
@@ -71,7 +80,8 @@ class IncarnationsTest {
         read();
 
         assertThat(server.received)
-                .containsExactly("STATE", "4 0 READ", "STATE", "4 0 READ", "READ");
+                .containsExactly(
+                        "STATE", "4 0 READR", "STATE", "4 0 READR", "READR", "4 0 READ", "READ");
     }
 
     @Test
@@ -153,6 +163,13 @@ class IncarnationsTest {
                 case TAKE ->
                         Future.succeededFuture(
                                 new Reply.Entries(List.of(new Receipt(1, 0, 1).with(PAYLOAD))));
+                case TAKER ->
+                        Future.succeededFuture(
+                                new Reply.Entries(
+                                        List.of(
+                                                new Receipt(1, 0, 1)
+                                                        .with(Entry.plain(PAYLOAD).encode()))));
+                case READR -> Future.succeededFuture(knowsPrefix ? Reply.empty() : NO_COMMAND);
                 case ACK -> ackReply;
                 default -> Future.succeededFuture(Reply.empty());
             };

@@ -49,7 +49,13 @@ class LongPollConnectionsTest {
                                             conversation.reply(Reply.ok());
                                             conversation.reply(
                                                     new Reply.Batch(
-                                                            1, 1, List.of(Buffer.buffer("new"))));
+                                                            1,
+                                                            1,
+                                                            List.of(
+                                                                    Entry.plain(
+                                                                                    Buffer.buffer(
+                                                                                            "new"))
+                                                                            .encode())));
                                         });
                             }
                         });
@@ -67,7 +73,7 @@ class LongPollConnectionsTest {
 
         assertThat(await(first.future()).payload()).hasToString("new");
         Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> verbs.size() == 5);
-        assertThat(verbs).containsExactly(Verb.READ, Verb.WAIT, Verb.READ, Verb.WAIT, Verb.READ);
+        assertThat(verbs).containsExactly(Verb.READR, Verb.WAIT, Verb.READR, Verb.WAIT, Verb.READR);
         await(client.close());
     }
 
@@ -78,11 +84,15 @@ class LongPollConnectionsTest {
                 ScriptedServer.start(
                         vertx,
                         (conversation, request) -> {
-                            if (((Command) request).verb() == Verb.READ) {
+                            if (((Command) request).verb() == Verb.READR) {
                                 conversation.reply(
                                         hasWaited.get()
                                                 ? new Reply.Batch(
-                                                        1, 1, List.of(Buffer.buffer("new")))
+                                                        1,
+                                                        1,
+                                                        List.of(
+                                                                Entry.plain(Buffer.buffer("new"))
+                                                                        .encode()))
                                                 : Reply.empty());
                             } else if (!hasWaited.getAndSet(true)) {
                                 conversation.reply(Reply.ok());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.vertx.core.json.JsonObject;
 import java.lang.reflect.Method;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ class OptionsFormatTest {
         return Stream.of(
                 new TopicReaderOptions()
                         .setStart(new Place(2, 3))
+                        .setStarts(Map.of(1, new Place(4, 5)))
                         .setStartOffset(9)
                         .setStartAtEnd()
                         .setTopicId(4)

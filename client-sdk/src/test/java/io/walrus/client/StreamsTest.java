@@ -11,6 +11,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.scripted.ScriptedLog;
 import io.walrus.scripted.ScriptedServer;
@@ -398,7 +399,7 @@ class StreamsTest {
                         request ->
                                 looks.incrementAndGet() < 5
                                         ? Reply.empty()
-                                        : new Reply.Batch(1, 1, List.of(Buffer.buffer("late"))));
+                                        : new Reply.Batch(1, 1, List.of(stored("late"))));
         Promise<Entry> first = Promise.promise();
 
         client.reader("t", new TopicReaderOptions().setPollMillisMax(5).setTopicId(1))
@@ -472,7 +473,7 @@ class StreamsTest {
         WalrusClient client =
                 client(
                         request ->
-                                request instanceof Command.Read read
+                                request instanceof RecordCommand.Read read
                                                 && read.segment() == 2
                                                 && refused.getAndIncrement() < 3
                                         ? new Reply.Err(ErrorCode.NO_SEGMENT, "1 to 1, asked for 2")
@@ -536,7 +537,8 @@ class StreamsTest {
         WalrusClient client =
                 client(
                         request ->
-                                request instanceof Command.Read || request instanceof Command.State
+                                request instanceof RecordCommand.Read
+                                                || request instanceof Command.State
                                         ? twoSegments(request)
                                         : log.apply(request));
         TopicWriter writer = client.writer("copy");
@@ -555,22 +557,24 @@ class StreamsTest {
         if (request instanceof Command.State) {
             return new Reply.Json("{}");
         }
-        if (!(request instanceof Command.Read read)) {
+        if (!(request instanceof RecordCommand.Read read)) {
             return Reply.ok();
         }
         if (read.segment() == 1 && read.offset() < 2) {
             List<Buffer> entries = new ArrayList<>();
             for (long offset = read.offset(); offset < 2; offset++) {
-                entries.add(Buffer.buffer("1:" + offset));
+                entries.add(stored("1:" + offset));
             }
             return new Reply.Batch(1, 2, entries);
         }
         if (read.segment() == 1) {
             return new Reply.Batch(2, 0, List.of());
         }
-        return read.offset() == 0
-                ? new Reply.Batch(2, 1, List.of(Buffer.buffer("2:0")))
-                : Reply.empty();
+        return read.offset() == 0 ? new Reply.Batch(2, 1, List.of(stored("2:0"))) : Reply.empty();
+    }
+
+    private static Buffer stored(String value) {
+        return Entry.plain(Buffer.buffer(value)).encode();
     }
 
     private static Future<List<String>> all(WalrusClient client, TopicReaderOptions options) {

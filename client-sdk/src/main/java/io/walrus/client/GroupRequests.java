@@ -1,0 +1,259 @@
+package io.walrus.client;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Sends the requests of a group that concern entries, each to the right partition and with the ids
+ * of the group there. This class is thread-safe.
+ */
+final class GroupRequests {
+
+    /** How long a take waits in one partition before it looks at the others again. */
+    private static final int WAIT_SLICE_MILLIS = 100;
+
+    /** The group that delivered an entry. */
+    record Origin(int partition, Incarnation ids) {
+
+        static Origin of(TakenEntry entry) {
+            return new Origin(entry.partition(), entry.incarnation());
+        }
+    }
+
+    private final WalrusClient client;
+    private final Incarnations incarnations;
+    private final PartitionCounts counts;
+    private final RecordFallback fallback = new RecordFallback(System::nanoTime);
+    private final String topic;
+    private final String name;
+
+    /** The partition that was served last. A race between takes only affects whose turn it is. */
+    private volatile int lastServed = ThreadLocalRandom.current().nextInt(Partition.COUNT_MAX);
+
+    GroupRequests(
+            WalrusClient client,
+            Incarnations incarnations,
+            PartitionCounts counts,
+            String topic,
+            String name) {
+        this.client = client;
+        this.incarnations = incarnations;
+        this.counts = counts;
+        this.topic = topic;
+        this.name = name;
+    }
+
+    String topic() {
+        return topic;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Takes entries from the next partition that has any. */
+    Future<List<TakenEntry>> take(GroupCommand.Take take) {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(take.waitMillis());
+        if (counts.of(topic) == null) {
+            return takeWhole(take, deadlineNanos);
+        }
+        return takeAny(take, deadlineNanos)
+                .recover(
+                        failure -> {
+                            if (!WalrusClientException.hasCode(failure, ErrorCode.NO_TOPIC)) {
+                                return Future.failedFuture(failure);
+                            }
+                            counts.forget(topic);
+                            return takeWhole(take, deadlineNanos);
+                        });
+    }
+
+    private Future<List<TakenEntry>> takeWhole(GroupCommand.Take take, long deadlineNanos) {
+        return takeFrom(take)
+                .recover(
+                        failure ->
+                                counts.learnFrom(topic, failure)
+                                        ? takeAny(take, deadlineNanos)
+                                        : Future.failedFuture(failure));
+    }
+
+    private Future<List<TakenEntry>> takeAny(GroupCommand.Take take, long deadlineNanos) {
+        Promise<List<TakenEntry>> taken = Promise.promise();
+        new Sweep(take, deadlineNanos, taken).start();
+        return Contexts.onCaller(taken.future());
+    }
+
+    /** Asks each partition in turn, and between rounds waits in the one that was served last. */
+    private final class Sweep {
+        private final GroupCommand.Take take;
+        private final long deadlineNanos;
+        private final Promise<List<TakenEntry>> taken;
+
+        Sweep(GroupCommand.Take take, long deadlineNanos, Promise<List<TakenEntry>> taken) {
+            this.take = take;
+            this.deadlineNanos = deadlineNanos;
+            this.taken = taken;
+        }
+
+        void start() {
+            PartitionCounts.Known known = counts.of(topic);
+            if (known != null && counts.ageMillis(known) < PartitionCounts.REFRESH_MILLIS) {
+                ask(known.count(), lastServed, 1);
+            } else {
+                counts.lookUp(topic).onComplete(count -> ask(count, lastServed, 1), taken::fail);
+            }
+        }
+
+        private void ask(int count, int last, int step) {
+            int partition = (last + step) % count;
+            long millisLeft = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+            // With many partitions, a longer wait keeps the polls below 1,000 a second.
+            int waitMillis =
+                    step < count
+                            ? 0
+                            : (int)
+                                    Math.max(
+                                            0,
+                                            Math.min(
+                                                    millisLeft,
+                                                    Math.max(WAIT_SLICE_MILLIS, count)));
+            takeFrom(
+                            new GroupCommand.Take(
+                                    new Partition(topic, partition).name(),
+                                    name,
+                                    take.maxEntries(),
+                                    take.maxBytes(),
+                                    take.holdMillis(),
+                                    waitMillis))
+                    .onComplete(
+                            answer -> {
+                                if (answer.failed() || !answer.result().isEmpty()) {
+                                    lastServed = partition;
+                                    taken.handle(answer);
+                                } else if (step < count) {
+                                    ask(count, last, step + 1);
+                                } else if (waitMillis > 0) {
+                                    start();
+                                } else {
+                                    taken.complete(List.of());
+                                }
+                            });
+        }
+    }
+
+    /** Takes from the group that currently has the name. */
+    private Future<List<TakenEntry>> takeFrom(GroupCommand.Take take) {
+        return incarnations
+                .of(new GroupCommand.State(take.topic(), name))
+                .map(
+                        ids ->
+                                take(ids, take)
+                                        .recover(
+                                                failure ->
+                                                        isDeleted(failure)
+                                                                ? lookUpAndTake(take)
+                                                                : Future.failedFuture(failure)))
+                .orElseGet(() -> lookUpAndTake(take));
+    }
+
+    private Future<List<TakenEntry>> lookUpAndTake(GroupCommand.Take take) {
+        var question = new GroupCommand.State(take.topic(), name);
+        return client.send(question)
+                .compose(
+                        reply -> {
+                            Incarnation ids = Incarnation.answerTo(question, reply);
+                            incarnations.remember(question, ids);
+                            return take(ids, take);
+                        });
+    }
+
+    private Future<List<TakenEntry>> take(Incarnation ids, GroupCommand.Take take) {
+        // A node that does not report ids is older than records.
+        return ids.isAny()
+                ? take(ids, take, false)
+                : fallback.send(() -> take(ids, take, true), () -> take(ids, take, false));
+    }
+
+    private Future<List<TakenEntry>> take(
+            Incarnation ids, GroupCommand.Take take, boolean asRecords) {
+        int partition = Partition.of(take.topic()).index();
+        return ask(ids, asRecords ? new GroupCommand.TakeRecords(take) : take)
+                .map(
+                        reply ->
+                                reply instanceof Reply.Entries some
+                                        ? some.entries().stream()
+                                                .map(
+                                                        one ->
+                                                                TakenEntry.of(
+                                                                        one, asRecords, partition,
+                                                                        ids))
+                                                .toList()
+                                        : List.of());
+    }
+
+    /**
+     * Sends a request about entries to the group that delivered them.
+     *
+     * @param request creates the request for the name of a topic or partition
+     */
+    Future<Reply> ask(Origin origin, Function<String, GroupCommand> request) {
+        // An entry without ids may have been built by hand, and then its partition is not known.
+        if (TopicName.hasPartition(topic) || (origin.partition() == 0 && origin.ids().isAny())) {
+            return ask(origin.ids(), request.apply(topic));
+        }
+        Supplier<Future<Reply>> inPartition =
+                () ->
+                        ask(
+                                origin.ids(),
+                                request.apply(new Partition(topic, origin.partition()).name()));
+        if (origin.partition() > 0 || counts.of(topic) != null) {
+            return inPartition.get();
+        }
+        return ask(origin.ids(), request.apply(topic))
+                .recover(
+                        failure ->
+                                counts.learnFrom(topic, failure)
+                                        ? inPartition.get()
+                                        : Future.failedFuture(failure));
+    }
+
+    private Future<Reply> ask(Incarnation ids, GroupCommand command) {
+        return incarnations
+                .send(ids, () -> client.send(ids.pin(command)), () -> client.send(command))
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Err err && isDeleted(err.code())) {
+                                incarnations.forget(
+                                        new GroupCommand.State(command.topic(), name), ids);
+                            }
+                            return accepted(command, reply);
+                        });
+    }
+
+    static Reply accepted(Command command, Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            throw WalrusClientException.refused(command, err);
+        }
+        return reply;
+    }
+
+    private static boolean isDeleted(Throwable failure) {
+        return failure instanceof WalrusClientException refused
+                && refused.errorCode().filter(GroupRequests::isDeleted).isPresent();
+    }
+
+    static boolean isDeleted(ErrorCode code) {
+        return code == ErrorCode.NO_GROUP || code == ErrorCode.NO_TOPIC;
+    }
+}

@@ -1,0 +1,130 @@
+package io.walrus.client;
+
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The position and the named cursor of a reader in one partition. It is confined to the reader's
+ * context.
+ */
+final class PartitionReader {
+
+    private final PinnedTransport transport;
+    private final BatchSource source;
+    private final TopicReaderOptions options;
+    private final Supplier<@Nullable Handler<Long>> missedHandler;
+    private final @Nullable ReaderCursor cursor;
+
+    /** Null until the start has been resolved. */
+    private @Nullable Place next;
+
+    private boolean isAtEnd;
+    private boolean hasRead;
+
+    /**
+     * @param missedHandler returns the current handler for removed entries, or null
+     */
+    PartitionReader(
+            Vertx vertx,
+            PinnedTransport transport,
+            String name,
+            TopicReaderOptions options,
+            Supplier<@Nullable Handler<Long>> missedHandler) {
+        var client = new VerbClient(vertx, transport);
+        this.transport = transport;
+        this.source = new BatchSource(client, name, options.getReadBytesMax());
+        this.options = options;
+        this.missedHandler = missedHandler;
+        this.cursor =
+                options.getCursor().isEmpty()
+                        ? null
+                        : new ReaderCursor(client, name, options.getCursor());
+    }
+
+    /**
+     * Returns the next entries. The first call only resolves the start.
+     *
+     * @param waitMillis how long to wait for entries, if the server {@linkplain #canWait can}
+     */
+    Future<List<Entry>> read(int waitMillis) {
+        Place from = next;
+        if (from == null) {
+            return transport
+                    .pin()
+                    .compose(pinned -> cursor == null ? source.start(options) : cursor.load())
+                    .map(
+                            start -> {
+                                next = start;
+                                return List.of();
+                            });
+        }
+        return (waitMillis > 0 && canWait()
+                        ? source.waitAndReadFrom(from, waitMillis)
+                        : source.readFrom(from))
+                .compose(batch -> reportMissed(from, batch))
+                .map(
+                        batch -> {
+                            next = batch.next();
+                            isAtEnd = batch.next().equals(from);
+                            hasRead = true;
+                            return batch.entries();
+                        });
+    }
+
+    /** If the batch starts after the requested place, entries in between may have been removed. */
+    private Future<EntryBatch> reportMissed(Place from, EntryBatch batch) {
+        Place first = batch.entries().isEmpty() ? batch.next() : batch.entries().get(0).place();
+        boolean isBeginning = from.equals(Place.FIRST) && cursor == null;
+        if (missedHandler.get() == null || isBeginning || first.equals(from)) {
+            return Future.succeededFuture(batch);
+        }
+        return source.missedBetween(from, first)
+                .map(
+                        missed -> {
+                            Handler<Long> current = missedHandler.get();
+                            if (missed > 0 && current != null) {
+                                current.handle(missed);
+                            }
+                            return batch;
+                        });
+    }
+
+    /** Stops using the plain name, because the topic has several partitions. */
+    void namePartition() {
+        source.namePartition();
+        if (cursor != null) {
+            cursor.namePartition();
+        }
+    }
+
+    /** Returns the number of partitions of the topic that this reader belongs to. */
+    Future<Integer> partitions() {
+        return source.partitions();
+    }
+
+    @Nullable ReaderCursor cursor() {
+        return cursor;
+    }
+
+    boolean isStarted() {
+        return next != null;
+    }
+
+    /** Whether a node has answered a read, and so accepted the start. */
+    boolean hasRead() {
+        return hasRead;
+    }
+
+    /** Whether the last read found nothing new. */
+    boolean isAtEnd() {
+        return isAtEnd;
+    }
+
+    boolean canWait() {
+        return source.canWait();
+    }
+}
