@@ -14,10 +14,13 @@ import io.walrus.node.kafka.data.DataApis;
 import io.walrus.node.kafka.group.GroupApis;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -30,13 +33,31 @@ public final class KafkaListener implements KafkaFrontEnd {
 
     private static final System.Logger LOG = System.getLogger(KafkaListener.class.getName());
 
+    /** The version in the root POM. */
+    private static final String KAFKA_VERSION = "4.3.1";
+
     private final List<KafkaVerticle> verticles = new CopyOnWriteArrayList<>();
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
     private volatile KafkaVerticle.@Nullable Shared shared;
 
-    /** Fails with a {@link LinkageError} unless Kafka's server classes are present. */
-    public KafkaListener() {
+    /** Fails unless it runs with the classes of Kafka that it was compiled against. */
+    public KafkaListener() throws IOException {
         Objects.requireNonNull(GroupCoordinatorShard.class);
+        boolean isRelocated = !ApiKeys.class.getName().startsWith("org.apache.");
+        if (!isRelocated && !KAFKA_VERSION.equals(versionOnClassPath())) {
+            throw new IllegalStateException("expected the classes of Kafka " + KAFKA_VERSION);
+        }
+    }
+
+    private static @Nullable String versionOnClassPath() throws IOException {
+        var properties = new Properties();
+        try (InputStream in =
+                ApiKeys.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+            if (in != null) {
+                properties.load(in);
+            }
+        }
+        return properties.getProperty("version");
     }
 
     @Override

@@ -8,6 +8,8 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -50,11 +52,9 @@ final class MetadataApi {
     private static final byte BROKER_ENDPOINTS = 1;
 
     private final KafkaServices services;
-    private final TopicChanges changes;
 
-    MetadataApi(KafkaServices services, TopicChanges changes) {
+    MetadataApi(KafkaServices services) {
         this.services = services;
-        this.changes = changes;
     }
 
     /** Catches up first, so that a client sees its changes whichever node it asks. */
@@ -148,10 +148,21 @@ final class MetadataApi {
         CompletionStage<?> created =
                 Stages.each(
                         toCreate,
-                        name ->
-                                changes.createOnDemand(name)
-                                        .thenAccept(error -> errors.put(name, error)));
+                        name -> create(name).thenAccept(error -> errors.put(name, error)));
         return Stages.onEventLoop(request, created.thenApply(all -> errors));
+    }
+
+    /** Returns the error to report if the topic does not exist afterwards. */
+    private CompletionStage<Errors> create(String name) {
+        return services.router()
+                .topics()
+                .create(name, services.options().partitions(), 0, Optional.empty(), Map.of())
+                .thenApply(
+                        result ->
+                                result.reply() instanceof Reply.Err err
+                                                && err.code() == ErrorCode.AT_LIMIT
+                                        ? Errors.POLICY_VIOLATION
+                                        : Errors.LEADER_NOT_AVAILABLE);
     }
 
     private MetadataResponseData reply(

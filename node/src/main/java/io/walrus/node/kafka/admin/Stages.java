@@ -1,13 +1,22 @@
 package io.walrus.node.kafka.admin;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 
 /** Runs the parts of a request, such as one change for each of its topics. */
 final class Stages {
@@ -16,6 +25,57 @@ final class Stages {
     private static final int CONCURRENT_MAX = 16;
 
     private Stages() {}
+
+    /**
+     * Runs a step for each item of an administrative request, once the view is known. As in Kafka,
+     * an item that the request names twice is refused.
+     *
+     * @param failed creates the result of an item whose step throws or fails with Kafka's exception
+     */
+    static <T, R> CompletionStage<List<R>> eachDistinct(
+            CompletionStage<ClusterMetadata> view,
+            Collection<T> items,
+            Function<T, ?> keyOf,
+            BiFunction<ClusterMetadata, T, CompletionStage<R>> step,
+            BiFunction<T, ApiError, R> failed) {
+        Map<Object, List<T>> byKey = new LinkedHashMap<>();
+        items.forEach(
+                item ->
+                        byKey.computeIfAbsent(keyOf.apply(item), key -> new ArrayList<>(1))
+                                .add(item));
+        return view.handle((known, failure) -> byKey.values())
+                .thenCompose(
+                        groups ->
+                                each(
+                                        groups,
+                                        same ->
+                                                view.thenCompose(
+                                                                known ->
+                                                                        step.apply(
+                                                                                known, only(same)))
+                                                        .exceptionally(
+                                                                failure ->
+                                                                        failed.apply(
+                                                                                same.get(0),
+                                                                                errorOf(
+                                                                                        failure)))));
+    }
+
+    private static <T> T only(List<T> same) {
+        if (same.size() > 1) {
+            throw new InvalidRequestException("the request names this resource more than once");
+        }
+        return same.get(0);
+    }
+
+    /** Any other exception is a bug, which fails the whole request. */
+    private static ApiError errorOf(Throwable failure) {
+        Throwable cause = Errors.maybeUnwrapException(failure);
+        if (cause instanceof ApiException refused) {
+            return new ApiError(Errors.forException(refused), refused.getMessage());
+        }
+        throw new CompletionException(cause);
+    }
 
     /** Runs a step for each item, a few at a time, and returns the results in the same order. */
     static <T, R> CompletionStage<List<R>> each(
