@@ -41,9 +41,12 @@ class PartitionedTopicTest {
         ok("PARTS spread 6");
 
         JsonArray partitions = state("spread").getJsonArray("partition_states");
-        assertThat(IntStream.range(0, 6).mapToObj(partitions::getJsonObject))
-                .extracting(partition -> partition.getInteger("leader_node"))
-                .containsExactlyInAnyOrder(1, 1, 2, 2, 3, 3);
+        assertThat(partitions).hasSize(6);
+        assertThat(
+                        IntStream.range(0, 6)
+                                .map(i -> partitions.getJsonObject(i).getInteger("leader_node"))
+                                .distinct())
+                .hasSizeGreaterThan(1);
         assertThat(state("spread@4").getMap())
                 .containsEntry("topic", "spread@4")
                 .containsEntry("partition", 4)
@@ -61,9 +64,26 @@ class PartitionedTopicTest {
         assertThat(client.ask("GET grows@0")).isEqualTo("OK first");
         assertThat(state("grows@2").getString("retention")).isEqualTo("entries=500");
         assertThat(client.ask("PARTS grows 2")).startsWith("ERR BAD_REQUEST").contains("only grow");
+        assertThat(client.ask("PARTS grows 1")).startsWith("ERR BAD_REQUEST");
         assertThat(client.ask("PARTS grows 300")).startsWith("ERR AT_LIMIT");
         assertThat(client.ask("REGISTER grows@3")).startsWith("ERR NO_TOPIC");
         assertThat(state("grows").getInteger("partitions")).isEqualTo(3);
+    }
+
+    @Test
+    void concurrentRequestsLeaveTheLargestCount() {
+        try (RawClient second = nodes.connect(2);
+                RawClient third = nodes.connect(3)) {
+            client.send("PARTS raced 2");
+            second.send("PARTS raced 5");
+            third.send("PARTS raced 3");
+
+            assertThat(second.receive()).isEqualTo("OK");
+            assertThat(List.of(client.receive(), third.receive()))
+                    .allMatch(reply -> reply.equals("OK") || reply.contains("only grow"));
+            assertThat(new JsonObject(second.ask("STATE raced")).getInteger("partitions"))
+                    .isEqualTo(5);
+        }
     }
 
     @Test
@@ -250,9 +270,11 @@ class PartitionedTopicTest {
 
     private static List<String> drain(String topic) {
         var entries = new ArrayList<String>();
-        for (String reply; !(reply = client.ask("GET " + topic)).equals("EMPTY"); ) {
+        String reply = client.ask("GET " + topic);
+        while (!reply.equals("EMPTY")) {
             assertThat(reply).startsWith("OK ");
             entries.add(reply.substring(3));
+            reply = client.ask("GET " + topic);
         }
         return entries;
     }

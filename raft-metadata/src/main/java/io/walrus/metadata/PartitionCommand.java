@@ -48,8 +48,9 @@ public sealed interface PartitionCommand extends MetadataCommand.OfRecords {
 
     /**
      * Adds partitions to the topic with the given id. They inherit its replicas, retention, read
-     * rule and settings. The command changes nothing if the topic already has the resulting number
-     * of partitions, and is refused if it has neither that number nor {@code from}.
+     * rule and settings, and each named cursor of partition 0 starts at their beginning. The
+     * command changes nothing if the topic already has the resulting number of partitions, and is
+     * refused if it has neither that number nor {@code from}.
      *
      * @param from the current number of partitions
      * @param placements the placement of each new partition's first segment

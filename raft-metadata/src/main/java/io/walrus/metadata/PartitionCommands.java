@@ -93,6 +93,10 @@ final class PartitionCommands {
             ClusterMetadata state, TopicMetadata topic, List<Placement> placements) {
         int count = topic.partitions() + placements.size();
         ClusterMetadata next = state.withEachPartition(topic, one -> one.withPartitions(count));
+        // A reader of the whole topic has read nothing of a new partition, which retention must
+        // know.
+        SortedMap<String, CursorPosition> cursors = new TreeMap<>(topic.namedCursors());
+        cursors.replaceAll((name, place) -> CursorPosition.START);
         int index = topic.partitions();
         for (Placement placement : placements) {
             next = next.withNextVersion();
@@ -103,7 +107,7 @@ final class PartitionCommands {
                             .withRetention(topic.retention())
                             .withReads(topic.reads())
                             .withSettings(topic.settings());
-            next = withNew(next, added);
+            next = withNew(next, added.withNamedCursors(cursors));
         }
         return next;
     }

@@ -148,6 +148,10 @@ public record TopicMetadata(
     TopicMetadata withNamedCursor(String cursorName, CursorPosition next) {
         TreeMap<String, CursorPosition> cursors = new TreeMap<>(namedCursors);
         cursors.put(cursorName, next);
+        return withNamedCursors(cursors);
+    }
+
+    TopicMetadata withNamedCursors(SortedMap<String, CursorPosition> cursors) {
         return new TopicMetadata(
                 name,
                 id,

@@ -24,7 +24,11 @@ import io.walrus.metadata.MetadataCommand.SetReplicas;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -115,7 +119,52 @@ public final class AnyCommands {
                                 Arbitraries.of(ReadRule.class))
                         .as(SetReads::new);
         return Arbitraries.oneOf(
-                create, delete, checkpoint, commit, move, reads, replicas, retention());
+                create,
+                delete,
+                checkpoint,
+                commit,
+                move,
+                reads,
+                replicas,
+                retention(),
+                partitions());
+    }
+
+    private static Arbitrary<MetadataCommand> partitions() {
+        Arbitrary<Long> topicIds = Arbitraries.longs().between(5, 6);
+        Arbitrary<List<Placement>> some = placements().list().ofMinSize(1).ofMaxSize(2);
+        Arbitrary<SortedMap<String, String>> settings =
+                Arbitraries.of("x", "y").map(value -> new TreeMap<>(Map.of("k", value)));
+        Arbitrary<MetadataCommand> create =
+                Combinators.combine(
+                                names(), some, Arbitraries.of(0, 2), rules().optional(), settings)
+                        .as(PartitionCommand.CreatePartitionedTopic::new);
+        Arbitrary<MetadataCommand> add =
+                Combinators.combine(names(), topicIds, Arbitraries.of(1, 2), some)
+                        .as(PartitionCommand.AddPartitions::new);
+        Arbitrary<MetadataCommand> change =
+                Combinators.combine(names(), topicIds, settings)
+                        .as(
+                                (name, id, set) ->
+                                        new PartitionCommand.ChangeSettings(
+                                                name, id, set, new TreeSet<>()));
+        Arbitrary<MetadataCommand> trim =
+                Combinators.combine(names(), topicIds, cursors())
+                        .as(
+                                (name, id, place) ->
+                                        new PartitionCommand.Trim(
+                                                name,
+                                                id,
+                                                new TrimPoint(
+                                                        place.offset() + place.segment() - 1,
+                                                        place)));
+        Arbitrary<MetadataCommand> producers =
+                Combinators.combine(names(), topicIds, ids())
+                        .as(
+                                (name, id, segment) ->
+                                        new PartitionCommand.CheckpointProducers(
+                                                name, id, segment, new byte[] {1}));
+        return Arbitraries.oneOf(create, add, change, trim, producers);
     }
 
     private static Arbitrary<MetadataCommand> retention() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -27,6 +28,8 @@ final class ClusterMetadataProperties {
             ClusterMetadata next = state.apply(command).next();
             next.topics().values().forEach(ClusterMetadataProperties::check);
             check(state, next);
+            checkPartitions(next);
+            checkReported(state, ViewChange.of(state, command, next));
             state = next;
         }
     }
@@ -96,6 +99,34 @@ final class ClusterMetadataProperties {
         cursorSegment
                 .flatMap(segment -> segment.count().stream().boxed().findFirst())
                 .ifPresent(count -> assertThat(topic.cursor().offset()).isLessThanOrEqualTo(count));
+    }
+
+    private static void checkPartitions(ClusterMetadata state) {
+        assertThat(state.topics().values())
+                .extracting(TopicMetadata::id)
+                .doesNotHaveDuplicates()
+                .allMatch(id -> id <= state.version());
+        for (TopicMetadata partition : state.topics().values()) {
+            List<TopicMetadata> all = state.partitionsOf(partition.topicName());
+            assertThat(all)
+                    .hasSize(partition.partitions())
+                    .contains(partition)
+                    .doesNotContainNull();
+            assertThat(sharedBy(partition)).isEqualTo(sharedBy(all.get(0)));
+        }
+    }
+
+    private static List<Object> sharedBy(TopicMetadata topic) {
+        return List.of(topic.replicas(), topic.retention(), topic.reads(), topic.settings());
+    }
+
+    private static void checkReported(ClusterMetadata before, ViewChange change) {
+        ClusterMetadata after = change.view();
+        List<String> changed =
+                Stream.concat(before.topics().keySet().stream(), after.topics().keySet().stream())
+                        .filter(name -> !before.topic(name).equals(after.topic(name)))
+                        .toList();
+        change.topics().ifPresent(reported -> assertThat(changed).allMatch(reported::contains));
     }
 
     /** Nothing comes to a draining node that was not its own a moment before. */

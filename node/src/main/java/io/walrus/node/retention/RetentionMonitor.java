@@ -143,12 +143,14 @@ public final class RetentionMonitor {
         if (due.hasNext()) {
             rounds.request();
         }
-        return trimmed.free(StoredTopic.of(topic))
+        StoredTopic stored = StoredTopic.of(topic);
+        return trimmed.free(stored)
                 .thenCompose(
                         freed ->
-                                hasRule(topic)
-                                        ? apply(topic)
-                                        : CompletableFuture.completedStage(null));
+                                stored.knownIn(metadata.view())
+                                        .filter(this::hasRule)
+                                        .map(this::apply)
+                                        .orElseGet(() -> CompletableFuture.completedStage(null)));
     }
 
     private CompletionStage<Void> apply(TopicMetadata topic) {

@@ -10,6 +10,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -36,28 +37,30 @@ final class SharedCursorHandlers {
         ask(
                 topic,
                 request,
-                SharedCursor.Read.one(new RequestReader(request, SharedCursorHandlers::first)));
+                SharedCursor.Read.one(
+                        new RequestReader(topic, request, SharedCursorHandlers::first)));
     }
 
     void peek(TopicMetadata topic, Command.Peek peek, RoutedRequest request) {
         ask(
                 topic,
                 request,
-                SharedCursor.Read.peek(new RequestReader(request, SharedCursorHandlers::first)));
+                SharedCursor.Read.peek(
+                        new RequestReader(topic, request, SharedCursorHandlers::first)));
     }
 
     void getBatch(TopicMetadata topic, Command.GetBatch batch, RoutedRequest request) {
-        var reader = new RequestReader(request, Reply.Entries::new);
+        var reader = new RequestReader(topic, request, Reply.Entries::new);
         ask(topic, request, SharedCursor.Read.many(batch.maxEntries(), batch.maxBytes(), reader));
     }
 
     void getCounted(TopicMetadata topic, Command.GetCounted get, RoutedRequest request) {
-        var reader = new CountingReader(request);
+        var reader = new CountingReader(topic, request);
         ask(topic, request, SharedCursor.Read.many(get.maxEntries(), get.maxBytes(), reader));
     }
 
     void getRecords(TopicMetadata topic, RecordCommand.Get get, RoutedRequest request) {
-        var reader = new RecordReader(request);
+        var reader = new RecordReader(topic, request);
         ask(topic, request, SharedCursor.Read.records(get.maxEntries(), get.maxBytes(), reader));
     }
 
@@ -90,8 +93,8 @@ final class SharedCursorHandlers {
     private final class RecordReader extends RequestReader {
         private CursorPosition next = new CursorPosition(1, 0);
 
-        RecordReader(RoutedRequest request) {
-            super(request, Reply.Entries::new);
+        RecordReader(TopicMetadata topic, RoutedRequest request) {
+            super(topic, request, Reply.Entries::new);
         }
 
         @Override
@@ -109,8 +112,8 @@ final class SharedCursorHandlers {
     private final class CountingReader extends RequestReader {
         private long missed;
 
-        CountingReader(RoutedRequest request) {
-            super(request, Reply.Entries::new);
+        CountingReader(TopicMetadata topic, RoutedRequest request) {
+            super(topic, request, Reply.Entries::new);
         }
 
         @Override
@@ -129,10 +132,13 @@ final class SharedCursorHandlers {
 
     /** The reader of a shared cursor on behalf of a request. */
     private class RequestReader implements SharedCursor.Reader {
+        private final TopicMetadata topic;
         private final RoutedRequest request;
         private final Function<List<Buffer>, Reply> wording;
 
-        RequestReader(RoutedRequest request, Function<List<Buffer>, Reply> wording) {
+        RequestReader(
+                TopicMetadata topic, RoutedRequest request, Function<List<Buffer>, Reply> wording) {
+            this.topic = topic;
             this.request = request;
             this.wording = wording;
         }
@@ -159,7 +165,11 @@ final class SharedCursorHandlers {
                     ? new Reply.Err(
                             err.code(),
                             "%s; SKIP %s 0 0 moves the shared cursor past it"
-                                    .formatted(err.message(), request.command().topic()))
+                                    .formatted(
+                                            err.message(),
+                                            topic.partitions() > 1
+                                                    ? Partition.of(topic.name()).name()
+                                                    : topic.name()))
                     : err;
         }
 

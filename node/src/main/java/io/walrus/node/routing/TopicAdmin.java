@@ -119,6 +119,16 @@ public final class TopicAdmin {
 
     /** Answers PARTS: creates the topic, or adds partitions if it exists. */
     CompletionStage<Reply> setPartitions(String topic, int count) {
+        if (count == 1) {
+            // This needs no new feature level, so it leaves a downgrade possible.
+            var registered = new CompletableFuture<Reply>();
+            changes.register(topic, registered::complete);
+            return registered.thenCompose(
+                    reply ->
+                            reply instanceof Reply.Ok
+                                    ? grow(topic, count).thenApply(Result::reply)
+                                    : registered);
+        }
         return create(topic, count, 0, Optional.empty(), Map.of())
                 .thenCompose(
                         created ->
