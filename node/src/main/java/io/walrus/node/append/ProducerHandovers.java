@@ -134,15 +134,18 @@ final class ProducerHandovers implements ProducerHandover.Node {
         flush.accept(topic);
     }
 
-    /** The former leader comes first, because it can answer without reading the segment. */
+    /** The holder that is most likely to answer without reading the segment comes first. */
     @Override
     public CompletionStage<ProducerHistory> producersOf(
             StoredSegment segment, SegmentMetadata known) {
+        int first =
+                store.replicas().producers().isKnown(segment, known.count().orElseThrow())
+                        ? self
+                        : known.leaderNode();
         List<Integer> holders =
                 known.holders(metadata.view()).stream()
                         .sorted(
-                                Comparator.<Integer, Boolean>comparing(
-                                                node -> node != known.leaderNode())
+                                Comparator.<Integer, Boolean>comparing(node -> node != first)
                                         .thenComparing(node -> node != self))
                         .toList();
         CompletionStage<ProducerHistory> found =
@@ -159,7 +162,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
 
     private CompletionStage<byte[]> ask(int holder, StoredSegment segment, SegmentMetadata known) {
         if (holder == self) {
-            return store.producers().of(segment, known.count().orElseThrow());
+            return store.replicas().producers().of(segment, known.count().orElseThrow());
         }
         Optional<NodeMetadata> node = metadata.view().node(holder);
         if (node.isEmpty()) {

@@ -271,7 +271,8 @@ public final class ReplicaRequests {
         return count.isEmpty()
                 ? CompletableFuture.failedStage(
                         new RefusedException(ErrorCode.NO_LEADER, held + " was removed"))
-                : store.producers()
+                : store.replicas()
+                        .producers()
                         .of(held, count.getAsLong())
                         .thenApply(bytes -> new Reply.OkPayload(Buffer.buffer(bytes)));
     }

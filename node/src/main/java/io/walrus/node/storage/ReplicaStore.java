@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +29,7 @@ public final class ReplicaStore {
     private final Executor workers;
     private final Function<StoredTopic, CursorLog> cursors;
     private final DamageRecord damage;
+    private final SealedProducers producers;
     private final Consumer<StoredSegment> whenDamaged;
     private final Map<StoredSegment, ReplicaWriter> writers = new ConcurrentHashMap<>();
 
@@ -44,6 +46,12 @@ public final class ReplicaStore {
         this.whenDamaged = whenDamaged;
         this.wal = wal;
         this.workers = workers;
+        this.producers = new SealedProducers(wal, this, workers);
+    }
+
+    /** The producers of the sealed segments on this node, including those that it led. */
+    public SealedProducers producers() {
+        return producers;
     }
 
     private ReplicaWriter writer(StoredSegment segment) {
@@ -194,21 +202,31 @@ public final class ReplicaStore {
      */
     public CompletionStage<Void> seal(StoredSegment segment, long count) {
         return onWorker(
-                () -> {
-                    String stream = streamOf(segment);
-                    wal.create(stream);
-                    if (wal.endOffset(stream) < count) {
-                        throw new SegmentStateException(
-                                "expected at least %d entries in %s, found %d"
-                                        .formatted(count, segment, wal.endOffset(stream)));
-                    }
-                    wal.seal(stream);
-                    if (damage.isBeingReplaced(segment)) {
-                        damage.forget(segment);
-                    }
-                    writers.remove(segment);
-                    return null;
-                });
+                        () -> {
+                            String stream = streamOf(segment);
+                            wal.create(stream);
+                            if (wal.endOffset(stream) < count) {
+                                throw new SegmentStateException(
+                                        "expected at least %d entries in %s, found %d"
+                                                .formatted(count, segment, wal.endOffset(stream)));
+                            }
+                            wal.seal(stream);
+                            if (damage.isBeingReplaced(segment)) {
+                                damage.forget(segment);
+                            }
+                            return Optional.ofNullable(writers.remove(segment));
+                        })
+                .thenCompose(
+                        writer ->
+                                writer.isEmpty()
+                                        ? CompletableFuture.completedStage(null)
+                                        : writer.get()
+                                                .withProducers(
+                                                        scan ->
+                                                                producers.remember(
+                                                                        segment,
+                                                                        scan.end(),
+                                                                        scan.table())));
     }
 
     /** Removes the entries of a segment from this node. */

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -35,6 +36,9 @@ final class ReplicaWriter {
 
     /** The end of what was handed to the log; negative until it is known. */
     private long next = -1;
+
+    /** Kept up to date, so that this node can take over the topic without reading the segment. */
+    private final ProducerScan producers = new ProducerScan();
 
     private CompletionStage<Long> lastWrite;
     private CompletionStage<Void> lastMove = CompletableFuture.completedStage(null);
@@ -79,7 +83,7 @@ final class ReplicaWriter {
             boolean isNext = queue.isEmpty() && !isFenced && offset == next;
             return isNext && QueuedAppend.bytesOf(entries) <= SegmentWriter.AT_ONCE_BYTES_MAX
                     ? wal.tryAppendBatchAsync(stream, entries, appendedAt)
-                            .map(appended -> appended(entries.size(), appended))
+                            .map(appended -> appended(entries, appended))
                             .orElse(null)
                     : null;
         } catch (RuntimeException | Error refused) {
@@ -121,6 +125,15 @@ final class ReplicaWriter {
                                             lastWrite = null;
                                             return CompletableFuture.<Void>completedStage(null);
                                         }));
+    }
+
+    /** Passes on the producers of the entries that this writer has stored. */
+    CompletionStage<Void> withProducers(Consumer<ProducerScan> receiver) {
+        return inTurn(
+                () -> {
+                    receiver.accept(producers);
+                    return CompletableFuture.completedStage(null);
+                });
     }
 
     /** Moves the shared cursor in the name of the segment's leader, unless that is fenced. */
@@ -170,10 +183,13 @@ final class ReplicaWriter {
             return written();
         }
         List<ByteBuffer> fresh = entries.subList(known, entries.size());
-        return appended(fresh.size(), wal.appendBatchAsync(stream, fresh, appendedAt));
+        return appended(fresh, wal.appendBatchAsync(stream, fresh, appendedAt));
     }
 
-    private CompletionStage<Long> appended(int count, CompletionStage<Long> firstOffset) {
+    private CompletionStage<Long> appended(
+            List<ByteBuffer> entries, CompletionStage<Long> firstOffset) {
+        int count = entries.size();
+        producers.addAll(next, entries);
         next += count;
         lastWrite = firstOffset.thenApply(first -> first + count);
         return lastWrite;

@@ -4,7 +4,6 @@ import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
-import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,11 +13,11 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the producers of the sealed segments on this node, for the leader of a later segment.
- * After a rollover, the answer comes from the table that the segment's writer left. After a
- * failover or a restart, the segment is read once.
+ * Reports the producers of the sealed segments on this node, for the leader of a later segment. The
+ * answer comes from the table that the node kept while it stored the segment, as its leader or as a
+ * follower. After a restart, the segment is read once.
  *
- * <p>Thread-safe. The lock guards the cache. Segments are read one at a time, so that a failover of
+ * <p>Thread-safe. The lock guards the cache. Segments are read one at a time, so that a node with
  * many topics does not occupy every storage worker.
  */
 public final class SealedProducers {
@@ -48,6 +47,11 @@ public final class SealedProducers {
                 .ifPresent(history -> cache(new Key(segment, count), history));
     }
 
+    /** Whether {@link #of} can answer without reading the segment. */
+    public boolean isKnown(StoredSegment segment, long count) {
+        return cached(new Key(segment, count)) != null;
+    }
+
     /**
      * The producers of a segment's first {@code count} entries, in {@link ProducerHistoryFormat}.
      * Fails if this node cannot read all of them.
@@ -70,18 +74,22 @@ public final class SealedProducers {
             return known;
         }
         StoredSegment segment = key.segment();
-        var scan = new Scan(key.count());
-        while (scan.end < key.count()) {
-            long from = scan.end;
-            replicas.read(segment, from, () -> wal.visit(streamOf(segment), from, scan));
-            if (scan.end == from) {
+        var scan = new ProducerScan();
+        EntryVisitor visitor =
+                (offset, timestampMillis, stored) -> {
+                    scan.add(stored);
+                    return scan.end() < key.count();
+                };
+        while (scan.end() < key.count()) {
+            long from = scan.end();
+            replicas.read(segment, from, () -> wal.visit(streamOf(segment), from, visitor));
+            if (scan.end() == from) {
                 throw new SegmentStateException(
                         "expected %d entries in %s, found %d on this node"
                                 .formatted(key.count(), segment, from));
             }
         }
-        scan.endRun();
-        return cache(key, scan.table.history(segment.number()).orElseThrow());
+        return cache(key, scan.table().history(segment.number()).orElseThrow());
     }
 
     private synchronized byte @Nullable [] cached(Key key) {
@@ -101,39 +109,5 @@ public final class SealedProducers {
             }
         }
         return bytes;
-    }
-
-    /** Rebuilds the table of a segment from the headers of its entries. */
-    private static final class Scan implements EntryVisitor {
-        private final ProducerTable table = new ProducerTable();
-        private final long count;
-        private long end;
-        private ProducerSequence runFirst = ProducerSequence.NONE;
-        private int runCount;
-
-        Scan(long count) {
-            this.count = count;
-        }
-
-        @Override
-        public boolean visit(long offset, long timestampMillis, ByteBuffer stored) {
-            ProducerSequence mark = EntryHeader.markOf(offset, stored);
-            if (mark.producer() != runFirst.producer()
-                    || mark.sequence() != runFirst.sequence() + runCount
-                    || runCount == Integer.MAX_VALUE) {
-                endRun();
-                runFirst = mark;
-                runCount = 0;
-            }
-            runCount++;
-            end = offset + 1;
-            return end < count;
-        }
-
-        void endRun() {
-            if (!runFirst.isNone()) {
-                table.stored(table.begin(runFirst, runCount), end - runCount);
-            }
-        }
     }
 }

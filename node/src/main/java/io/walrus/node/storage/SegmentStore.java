@@ -14,7 +14,6 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
-import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.time.Instant;
@@ -73,7 +72,7 @@ public final class SegmentStore {
     private EntryFinder finder;
     private ReplicaStore replicas;
     private SegmentSizes sizes;
-    private SealedProducers producers;
+    private SegmentReads reads;
 
     /**
      * @param gate asked at each write and before each ack
@@ -146,8 +145,16 @@ public final class SegmentStore {
         this.replicas =
                 new ReplicaStore(
                         wal, workers, this::cursorLog, segment -> whenDamaged.accept(segment));
+        this.reads =
+                new SegmentReads(
+                        wal,
+                        replicas,
+                        writers,
+                        workers,
+                        options.readsMemory(),
+                        segment -> agreedCount.apply(segment),
+                        segment -> whenDamaged.accept(segment));
         this.sizes = new SegmentSizes(wal, replicas);
-        this.producers = new SealedProducers(wal, replicas, workers);
     }
 
     private LongConsumer writtenBytes(Executor workers) {
@@ -172,11 +179,6 @@ public final class SegmentStore {
     /** The segments that other nodes lead. */
     public ReplicaStore replicas() {
         return replicas;
-    }
-
-    /** The producers of the sealed segments on this node. */
-    public SealedProducers producers() {
-        return producers;
     }
 
     /** What opening the engine found and cut. */
@@ -375,7 +377,8 @@ public final class SegmentStore {
                                     long count = wal.seal(stream);
                                     if (writer != null) {
                                         finder.remember(stream, writer.producers());
-                                        producers.remember(segment, count, writer.producers());
+                                        replicas.producers()
+                                                .remember(segment, count, writer.producers());
                                     }
                                     writers.remove(segment);
                                     return count;
@@ -429,37 +432,7 @@ public final class SegmentStore {
      * 0 if not held.
      */
     public long readableCount(StoredSegment segment) {
-        SegmentWriter writer = writers.get(segment);
-        if (writer != null && !writer.isStopped()) {
-            return writer.ackedCount();
-        }
-        long unsealed = writer == null ? Long.MAX_VALUE : writer.ackedCount();
-        return Math.min(replicas.count(segment), agreedCount.apply(segment).orElse(unsealed));
-    }
-
-    /**
-     * The readable entries, for an answer that depends on where the segment ends. A copy with fewer
-     * entries than the sealed count is damaged, and must not pass for a shorter segment.
-     */
-    private long wholeCount(StoredSegment segment) {
-        OptionalLong agreed = agreedCount.apply(segment);
-        if (agreed.isEmpty()) {
-            return readableCount(segment);
-        }
-        long count = replicas.count(segment);
-        if (count < agreed.getAsLong()) {
-            whenDamaged.accept(segment);
-            throw new WalException(
-                    WalException.Kind.DAMAGED,
-                    "expected %d entries in %s, found %d on this node"
-                            .formatted(agreed.getAsLong(), segment, count));
-        }
-        return agreed.getAsLong();
-    }
-
-    private long endFor(StoredSegment segment, long offset) {
-        long readable = readableCount(segment);
-        return offset < readable ? readable : wholeCount(segment);
+        return reads.readableCount(segment);
     }
 
     /** The numbers of readable entries of the segments that are open here. */
@@ -475,7 +448,7 @@ public final class SegmentStore {
      */
     public CompletionStage<List<Buffer>> read(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
-        return read(segment, offset, entriesMax, bytesMax, PayloadCollector::plain);
+        return reads.read(segment, offset, entriesMax, bytesMax, PayloadCollector::plain);
     }
 
     /**
@@ -484,50 +457,18 @@ public final class SegmentStore {
      */
     public CompletionStage<List<Buffer>> readTimed(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
-        return read(segment, offset, entriesMax, bytesMax, PayloadCollector::timed);
+        return reads.read(segment, offset, entriesMax, bytesMax, PayloadCollector::timed);
     }
 
     /** As {@link #read}, each entry as a stored record; topic offsets count from {@code base}. */
     public CompletionStage<List<Buffer>> readRecords(
             StoredSegment segment, OptionalLong base, long offset, int entriesMax, int bytesMax) {
-        return read(segment, offset, entriesMax, bytesMax, PayloadCollector.records(base));
-    }
-
-    private CompletionStage<List<Buffer>> read(
-            StoredSegment segment,
-            long offset,
-            int entriesMax,
-            int bytesMax,
-            PayloadCollector.Form form) {
-        return CompletableFuture.supplyAsync(
-                () -> readNow(segment, offset, entriesMax, bytesMax, form),
-                readerOf(segment, offset, entriesMax));
+        return reads.read(segment, offset, entriesMax, bytesMax, PayloadCollector.records(base));
     }
 
     /** Offers the readable entries from {@code offset} on to a sink, until it refuses one. */
     public CompletionStage<Void> readInto(StoredSegment segment, long offset, RecordSink sink) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    long end = endFor(segment, offset);
-                    if (offset < end) {
-                        replicas.read(
-                                segment,
-                                offset,
-                                () -> wal.visit(streamOf(segment), offset, sink.before(end)));
-                    }
-                },
-                readerOf(segment, offset, Integer.MAX_VALUE));
-    }
-
-    /** The calling thread if the entries are few and still in memory, and otherwise a worker. */
-    private Executor readerOf(StoredSegment segment, long offset, int entriesMax) {
-        SegmentWriter writer = writers.get(segment);
-        boolean isAtOnce =
-                options.readsMemory()
-                        && writer != null
-                        && writer.isReadAtOnce(
-                                offset, Math.min(writer.ackedCount() - offset, entriesMax));
-        return isAtOnce ? Runnable::run : workers;
+        return reads.readInto(segment, offset, sink);
     }
 
     /** When an acked entry was appended, in milliseconds since 1970; fails if there is none. */
@@ -551,7 +492,7 @@ public final class SegmentStore {
     public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
         return onWorker(
                 () -> {
-                    long readable = wholeCount(segment);
+                    long readable = reads.wholeCount(segment);
                     if (readable == 0) {
                         return 0L;
                     }
@@ -560,21 +501,6 @@ public final class SegmentStore {
                             wal.offsetAtTime(streamOf(segment), Instant.ofEpochMilli(epochMillis))
                                     .orElse(readable));
                 });
-    }
-
-    private List<Buffer> readNow(
-            StoredSegment segment,
-            long offset,
-            int entriesMax,
-            int bytesMax,
-            PayloadCollector.Form form) {
-        long readable = Math.min(endFor(segment, offset) - offset, entriesMax);
-        if (readable <= 0) {
-            return List.of();
-        }
-        var collector = new PayloadCollector((int) readable, bytesMax, form);
-        replicas.read(segment, offset, () -> wal.visit(streamOf(segment), offset, collector));
-        return collector.payloads();
     }
 
     /**
@@ -587,7 +513,7 @@ public final class SegmentStore {
         return finder.find(streamOf(segment), mark)
                 .thenApply(
                         offset ->
-                                offset.orElse(Long.MAX_VALUE) < wholeCount(segment)
+                                offset.orElse(Long.MAX_VALUE) < reads.wholeCount(segment)
                                         ? offset
                                         : OptionalLong.empty());
     }

@@ -1,0 +1,63 @@
+package io.walrus.node.storage;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Builds the {@link ProducerTable} of a segment from the headers of its entries, which it must see
+ * in order from the first. Not thread-safe.
+ */
+final class ProducerScan {
+
+    private final ProducerTable table = new ProducerTable();
+    private long end;
+
+    /** The latest entries, whose numbers are consecutive; they are not in the table yet. */
+    private long producer = ProducerSequence.NONE.producer();
+
+    private long nextSequence;
+    private int count;
+
+    /** The number of entries that it has seen. */
+    long end() {
+        return end;
+    }
+
+    /** Adds entries as long as they are the next ones and have a known header. */
+    void addAll(long offset, List<ByteBuffer> stored) {
+        for (int i = 0; i < stored.size() && offset + i == end; i++) {
+            if (EntryHeader.isOn(stored.get(i))) {
+                add(stored.get(i));
+            }
+        }
+    }
+
+    void add(ByteBuffer stored) {
+        ProducerSequence mark = EntryHeader.markOf(end, stored);
+        if (mark.producer() != producer
+                || mark.sequence() != nextSequence
+                || count == Integer.MAX_VALUE) {
+            endRun();
+        }
+        if (!mark.isNone()) {
+            producer = mark.producer();
+            nextSequence = mark.sequence() + 1;
+            count++;
+        }
+        end++;
+    }
+
+    ProducerTable table() {
+        endRun();
+        return table;
+    }
+
+    private void endRun() {
+        if (count > 0) {
+            table.stored(
+                    table.begin(new ProducerSequence(producer, nextSequence - count), count),
+                    end - count);
+            count = 0;
+        }
+    }
+}

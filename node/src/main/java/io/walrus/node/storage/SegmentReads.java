@@ -1,0 +1,124 @@
+package io.walrus.node.storage;
+
+import static io.walrus.node.storage.SegmentStreams.streamOf;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The reads of a {@link SegmentStore}: how far a segment may be read, and on which thread. */
+final class SegmentReads {
+
+    private final Wal wal;
+    private final ReplicaStore replicas;
+    private final Map<StoredSegment, SegmentWriter> writers;
+    private final Executor workers;
+    private final boolean readsMemory;
+    private final Function<StoredSegment, OptionalLong> agreedCount;
+    private final Consumer<StoredSegment> whenDamaged;
+
+    SegmentReads(
+            Wal wal,
+            ReplicaStore replicas,
+            Map<StoredSegment, SegmentWriter> writers,
+            Executor workers,
+            boolean readsMemory,
+            Function<StoredSegment, OptionalLong> agreedCount,
+            Consumer<StoredSegment> whenDamaged) {
+        this.wal = wal;
+        this.replicas = replicas;
+        this.writers = writers;
+        this.workers = workers;
+        this.readsMemory = readsMemory;
+        this.agreedCount = agreedCount;
+        this.whenDamaged = whenDamaged;
+    }
+
+    long readableCount(StoredSegment segment) {
+        SegmentWriter writer = writers.get(segment);
+        if (writer != null && !writer.isStopped()) {
+            return writer.ackedCount();
+        }
+        long unsealed = writer == null ? Long.MAX_VALUE : writer.ackedCount();
+        return Math.min(replicas.count(segment), agreedCount.apply(segment).orElse(unsealed));
+    }
+
+    /**
+     * The readable entries, for an answer that depends on where the segment ends. A copy with fewer
+     * entries than the sealed count is damaged, and must not pass for a shorter segment.
+     */
+    long wholeCount(StoredSegment segment) {
+        OptionalLong agreed = agreedCount.apply(segment);
+        if (agreed.isEmpty()) {
+            return readableCount(segment);
+        }
+        long count = replicas.count(segment);
+        if (count < agreed.getAsLong()) {
+            whenDamaged.accept(segment);
+            throw new WalException(
+                    WalException.Kind.DAMAGED,
+                    "expected %d entries in %s, found %d on this node"
+                            .formatted(agreed.getAsLong(), segment, count));
+        }
+        return agreed.getAsLong();
+    }
+
+    CompletionStage<List<Buffer>> read(
+            StoredSegment segment,
+            long offset,
+            int entriesMax,
+            int bytesMax,
+            PayloadCollector.Form form) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    long readable = Math.min(endFor(segment, offset) - offset, entriesMax);
+                    if (readable <= 0) {
+                        return List.of();
+                    }
+                    var collector = new PayloadCollector((int) readable, bytesMax, form);
+                    visit(segment, offset, collector);
+                    return collector.payloads();
+                },
+                readerOf(segment, offset, entriesMax));
+    }
+
+    CompletionStage<Void> readInto(StoredSegment segment, long offset, RecordSink sink) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    long end = endFor(segment, offset);
+                    if (offset < end) {
+                        visit(segment, offset, sink.before(end));
+                    }
+                },
+                readerOf(segment, offset, Integer.MAX_VALUE));
+    }
+
+    private void visit(StoredSegment segment, long offset, EntryVisitor visitor) {
+        replicas.read(segment, offset, () -> wal.visit(streamOf(segment), offset, visitor));
+    }
+
+    private long endFor(StoredSegment segment, long offset) {
+        long readable = readableCount(segment);
+        return offset < readable ? readable : wholeCount(segment);
+    }
+
+    /** The calling thread if the entries are few and still in memory, and otherwise a worker. */
+    private Executor readerOf(StoredSegment segment, long offset, int entriesMax) {
+        SegmentWriter writer = writers.get(segment);
+        boolean isAtOnce =
+                readsMemory
+                        && writer != null
+                        && writer.isReadAtOnce(
+                                offset, Math.min(writer.ackedCount() - offset, entriesMax));
+        return isAtOnce ? Runnable::run : workers;
+    }
+}

@@ -1,0 +1,53 @@
+package io.walrus.node.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Instant;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class EntryHeaderTest {
+
+    private static final Buffer VALUE = Buffer.buffer("v");
+    private static final TopicRecord RECORD =
+            TopicRecord.of("k", "v")
+                    .withHeader("h", "x")
+                    .withHeader("n", (Buffer) null)
+                    .withTimestamp(Instant.ofEpochMilli(1_000))
+                    .withNotBefore(Instant.ofEpochMilli(2_000));
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void eachKindMatchesItsGoldenBytes(int kind) throws IOException {
+        ByteBuffer golden = ByteBuffer.wrap(Golden.lines("entries-2.hex").get(kind));
+        boolean isRecord = kind >= 2;
+        ProducerSequence first = kind % 2 == 0 ? ProducerSequence.NONE : new ProducerSequence(7, 5);
+        ByteBuffer payload = Payloads.copyOf(isRecord ? RecordFormat.encode(RECORD) : VALUE);
+
+        assertThat(EntryHeader.wrap(payload, first, 4, isRecord)).isEqualTo(golden);
+        assertThat(EntryHeader.markOf(0, golden)).isEqualTo(first.plus(4));
+        assertThat(EntryHeader.markOf(0, golden.duplicate().order(ByteOrder.LITTLE_ENDIAN)))
+                .isEqualTo(first.plus(4));
+        assertThat(PayloadCollector.plain(0, 0, golden)).isEqualTo(VALUE);
+        assertThat(
+                        StoredRecord.decode(
+                                PayloadCollector.records(OptionalLong.of(10)).copy(2, 99, golden)))
+                .isEqualTo(new StoredRecord(99, 12, isRecord ? RECORD : TopicRecord.of(VALUE)));
+    }
+
+    @Test
+    void anUnknownKindIsReportedInsteadOfReturned() {
+        assertThatThrownBy(() -> PayloadCollector.plain(8, 0, ByteBuffer.wrap(new byte[] {4, 1})))
+                .hasMessageContaining("at offset 8, found kind 4");
+    }
+}
