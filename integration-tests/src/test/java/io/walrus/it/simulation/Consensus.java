@@ -15,11 +15,12 @@ import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Takeovers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +38,14 @@ final class Consensus {
 
     private static final long COMMIT_NANOS = 500_000;
 
-    /** A state, and the one topic in which it differs from the state before it. */
-    record Version(ClusterMetadata state, Optional<String> topic) {}
-
     private record Term(Member leader, LeaseTable leases, Takeovers takeovers) {}
 
     private final Timeline time;
     private final Network network;
-    private final List<Version> log =
-            new ArrayList<>(List.of(new Version(ClusterMetadata.EMPTY, Optional.empty())));
+
+    /** By version. A command that creates several partitions skips versions. */
+    private final NavigableMap<Long, ViewChange> log = new TreeMap<>();
+
     private final List<Proposal> uncommitted = new ArrayList<>();
     private final SortedMap<Integer, Member> running = new TreeMap<>();
     private @Nullable Term term;
@@ -54,24 +54,34 @@ final class Consensus {
     Consensus(Timeline time, Network network, int replicas) {
         this.time = time;
         this.network = network;
-        log.add(
-                new Version(
-                        ClusterMetadata.EMPTY
-                                .apply(
-                                        new MetadataCommand.FoundCluster(
-                                                "cluster", replicas, replicas / 2 + 1))
-                                .next(),
-                        Optional.empty()));
+        ClusterMetadata founded =
+                ClusterMetadata.EMPTY
+                        .apply(
+                                new MetadataCommand.FoundCluster(
+                                        "cluster", replicas, replicas / 2 + 1))
+                        .next();
+        log.put(founded.version(), ViewChange.whole(founded));
         tick();
     }
 
     /** The newest committed state. */
     ClusterMetadata state() {
-        return log.get(log.size() - 1).state();
+        return log.lastEntry().getValue().view();
     }
 
-    Version version(long number) {
-        return log.get((int) number);
+    /** The state at a version, with the topics that have changed since an earlier one. */
+    ViewChange change(long since, long version) {
+        var topics = new TreeSet<String>();
+        boolean isWhole = false;
+        for (ViewChange change : log.subMap(since, false, version, true).values()) {
+            change.topics().ifPresent(topics::addAll);
+            isWhole |= change.topics().isEmpty();
+        }
+        return new ViewChange(state(version), isWhole ? Optional.empty() : Optional.of(topics));
+    }
+
+    ClusterMetadata state(long version) {
+        return log.floorEntry(version).getValue().view();
     }
 
     void add(Member member) {
@@ -180,9 +190,7 @@ final class Consensus {
                             }
                             while (uncommitted.contains(proposal)) {
                                 Proposal first = uncommitted.remove(0);
-                                Optional<String> topic = commit(first);
-                                accepted.takeovers()
-                                        .onChange(new ViewChange(state(), topic.map(Set::of)));
+                                accepted.takeovers().onChange(commit(first));
                             }
                             accepted.takeovers().decided(proposal.id());
                             spread(accepted.leader());
@@ -190,10 +198,10 @@ final class Consensus {
                         });
     }
 
-    private Optional<String> commit(Proposal proposal) {
+    private ViewChange commit(Proposal proposal) {
         ClusterMetadata.Transition done = state().apply(proposal);
-        Optional<String> topic = proposal.command().about();
-        log.add(new Version(done.next(), topic));
+        ViewChange change = ViewChange.of(state(), proposal.command(), done.next());
+        log.put(done.next().version(), change);
         time.note(
                 () ->
                         "node %d: %s -> %s"
@@ -201,7 +209,7 @@ final class Consensus {
                                         proposal.id().nodeId(),
                                         proposal.command(),
                                         done.outcome()));
-        return topic;
+        return change;
     }
 
     private void spread(Member leader) {

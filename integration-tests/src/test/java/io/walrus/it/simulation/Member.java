@@ -80,7 +80,7 @@ final class Member implements MetadataService {
     /** The view changes at once, and listeners hear of it a moment later. */
     void advance(long version) {
         if (version > view.version()) {
-            view = consensus.version(version).state();
+            view = consensus.state(version);
             process.handOff(this::announce);
         }
     }
@@ -89,14 +89,8 @@ final class Member implements MetadataService {
         if (announcedVersion == view.version()) {
             return;
         }
-        var topics = new TreeSet<String>();
-        boolean isWhole = false;
-        while (announcedVersion < view.version()) {
-            Optional<String> topic = consensus.version(++announcedVersion).topic();
-            topic.ifPresent(topics::add);
-            isWhole |= topic.isEmpty();
-        }
-        var change = new ViewChange(view, isWhole ? Optional.empty() : Optional.of(topics));
+        ViewChange change = consensus.change(announcedVersion, view.version());
+        announcedVersion = view.version();
         listeners.forEach(listener -> listener.accept(change));
     }
 

@@ -4,6 +4,7 @@ import io.walrus.it.history.Defect;
 import io.walrus.it.history.HistoryChecker;
 import io.walrus.it.history.Violation;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import java.io.PrintWriter;
@@ -14,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One run: clients use three topics while faults come and go. Then the faults stop, the cluster
+ * One run: clients use a few topics while faults come and go. Then the faults stop, the cluster
  * must repair itself and serve everything, and the history checker judges what the clients saw.
  */
 final class Simulation {
@@ -34,6 +35,7 @@ final class Simulation {
     private final Clients clients;
     private final List<TopicClients> topics = new ArrayList<>();
     private final List<Workers> groups = new ArrayList<>();
+    private final List<RecordClients> partitions = new ArrayList<>();
 
     private Simulation(Timeline time) {
         this.time = time;
@@ -73,8 +75,14 @@ final class Simulation {
         convergence.await();
         useOrdinaryTopic();
         useTopicWithRetention();
-        useTopicThatIsRecreated();
-
+        // Runs without records stay below feature level 6.
+        boolean hasRecords = time.chance(0.6);
+        if (hasRecords) {
+            usePartitionedTopic();
+        }
+        if (!hasRecords || time.chance(0.4)) {
+            useTopicThatIsRecreated();
+        }
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
@@ -86,9 +94,11 @@ final class Simulation {
 
         clients.history.mustWork("all faults");
         topics.forEach(this::writeAndDrain);
+        partitions.forEach(RecordClients::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         convergence.await();
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
+        partitions.forEach(RecordClients::check);
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)
                 .forEach(violation -> time.fail(violation.toString()));
@@ -143,6 +153,24 @@ final class Simulation {
         Workers group = group(topic.topic, false, 0);
         clients.repeat(6_000, topic::recreate);
         clients.repeat(12_000, group::delete);
+    }
+
+    private void usePartitionedTopic() {
+        clients.insist(new RecordCommand.Partitions("payments", 2));
+        RecordClients shared = partition(0);
+        clients.repeat(900, shared.newProducer()::send);
+        clients.repeat(2_000, shared::appendUnnumbered);
+        clients.repeat(5_000, partition(1)::trim);
+    }
+
+    private RecordClients partition(int number) {
+        var partition = new RecordClients(clients, "payments", number);
+        clients.repeat(900, partition.newProducer()::send);
+        clients.repeat(800, partition::follow);
+        clients.repeat(1_000, partition::locate);
+        clients.repeat(8_000, partition::roll);
+        partitions.add(partition);
+        return partition;
     }
 
     private void writeAndDrain(TopicClients topic) {

@@ -1,0 +1,145 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A producer like Kafka's: it has up to five batches in flight, names no segment, and resends a
+ * batch until it is acknowledged. Sometimes it resends acknowledged batches too, as a late
+ * duplicate in the network would.
+ */
+final class RecordProducer {
+
+    private static final int IN_FLIGHT_MAX = 5;
+
+    /** A batch, and the place at which it was first acknowledged. */
+    static final class Batch {
+        final long producer;
+        final long sequence;
+        final List<TopicRecord> records;
+        @Nullable CursorPosition place;
+
+        /**
+         * @param name a prefix that makes the keys unique
+         */
+        Batch(String name, long producer, long sequence, int count) {
+            this.producer = producer;
+            this.sequence = sequence;
+            this.records =
+                    IntStream.range(0, count)
+                            .mapToObj(i -> record(name + "." + (sequence + i), i))
+                            .toList();
+        }
+
+        private static TopicRecord record(String key, int index) {
+            return index % 3 == 2
+                    ? TopicRecord.of(key, null)
+                    : TopicRecord.of(key, "v").withHeader("h", key);
+        }
+
+        RecordCommand.Append request(String topic) {
+            List<Buffer> encoded = records.stream().map(RecordFormat::encode).toList();
+            return new RecordCommand.Append(topic, 0, producer, sequence, encoded);
+        }
+
+        @Override
+        public String toString() {
+            return "the batch of %d records from %s"
+                    .formatted(records.size(), records.get(0).key());
+        }
+    }
+
+    final List<Batch> batches = new ArrayList<>();
+
+    private final RecordClients partition;
+    private final long id;
+    private long nextSequence;
+
+    /** The number of batches at the start that are all acknowledged. */
+    private int acknowledged;
+
+    private boolean hasGivenUp;
+
+    RecordProducer(RecordClients partition, long id) {
+        this.partition = partition;
+        this.id = id;
+    }
+
+    /** Adds a few batches, and sends all that are not acknowledged on one connection. */
+    Future<?> send() {
+        Timeline time = partition.clients.time;
+        int room = IN_FLIGHT_MAX - (batches.size() - acknowledged);
+        for (int left = Math.min(room, time.oneOf(List.of(1, 1, 1, 2, 4))); left > 0; left--) {
+            var batch = new Batch("p" + id, id, nextSequence, partition.batchSize());
+            batches.add(batch);
+            nextSequence += batch.records.size();
+        }
+        return sendFrom(
+                time.chance(0.3) ? Math.max(0, batches.size() - IN_FLIGHT_MAX) : acknowledged);
+    }
+
+    Future<?> resend() {
+        return sendFrom(acknowledged);
+    }
+
+    boolean isDone() {
+        return hasGivenUp || acknowledged == batches.size();
+    }
+
+    private Future<?> sendFrom(int first) {
+        Clients.Session session = partition.clients.connect();
+        List<Future<?>> replies = new ArrayList<>();
+        for (int at = first; at < batches.size() && !hasGivenUp; at++) {
+            Batch batch = batches.get(at);
+            boolean isAfterAcknowledged = at <= acknowledged;
+            replies.add(
+                    session.send(batch.request(partition.wireName))
+                            .onSuccess(reply -> answered(batch, reply, isAfterAcknowledged)));
+        }
+        return Future.all(replies);
+    }
+
+    private void answered(Batch batch, Reply reply, boolean isAfterAcknowledged) {
+        if (reply instanceof Reply.Place stored) {
+            var place = new CursorPosition(stored.segment(), stored.offset());
+            partition.expect(
+                    batch.place == null || batch.place.equals(place),
+                    () ->
+                            "%s was acknowledged at %s, and again at %s"
+                                    .formatted(batch, batch.place, place));
+            batch.place = place;
+            while (acknowledged < batches.size() && batches.get(acknowledged).place != null) {
+                acknowledged++;
+            }
+        } else if (isAfterAcknowledged
+                && reply instanceof Reply.Err err
+                && err.code() == ErrorCode.OUT_OF_ORDER) {
+            partition.expect(
+                    false, () -> "%s follows acknowledged ones, but got %s".formatted(batch, err));
+            hasGivenUp = true;
+        }
+    }
+
+    void checkOrder() {
+        for (int at = 1; at < acknowledged; at++) {
+            CursorPosition before = Objects.requireNonNull(batches.get(at - 1).place);
+            Batch batch = batches.get(at);
+            partition.expect(
+                    before.compareTo(Objects.requireNonNull(batch.place)) < 0,
+                    () ->
+                            "%s is at %s, before its predecessor at %s"
+                                    .formatted(batch, batch.place, before));
+        }
+    }
+}
