@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param notBeforeMillis the time before which no group delivers the record, or {@link #NO_TIME}
  * @param value the payload, or null, which differs from an empty value
  */
+// Only the compiler needs @Nullable, so its module is not passed on to applications.
+@SuppressWarnings("exports")
 public record TopicRecord(
         @Nullable Buffer key,
         List<Header> headers,
