@@ -52,7 +52,14 @@ final class BenchGetCommand implements Callable<Integer> {
         CommandLine command = spec.commandLine();
         Limits.check(command, "--batch", batch, 1, Command.BATCH_ENTRIES_MAX);
         LoadOptions load = bench.load(command, topic, 0, batch, isVerified);
-        group.root().connect(command, server).call(new Command.State(topic));
+        TopicPartitions partitions =
+                TopicPartitions.of(group.root().connect(command, server), load.topic());
+        if (isVerified && partitions.isSeveral()) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "--verify checks for gaps and order, which exist only within a partition, but %s has %d; run 'bench put' and 'bench get' on one, such as %s@0"
+                            .formatted(topic, partitions.count(), topic));
+        }
         try (BenchRun run =
                 new BenchRun(
                         group.root(), group.root().clientOptions(command, server), load, "get")) {

@@ -61,7 +61,7 @@ final class BenchOptions {
                         : count != null ? LoadOptions.UNLIMITED : DEFAULT_DURATION.toMillis();
         Limits.check(command, "--duration (in milliseconds)", durationMillis, 1, Long.MAX_VALUE);
         return new LoadOptions(
-                WalrusCommand.topic(command, topic),
+                WalrusCommand.topicOrPartition(command, topic),
                 clients,
                 inFlight,
                 entryBytes,

@@ -5,6 +5,9 @@ import io.walrus.cli.load.ReadBack;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.Partition;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -59,8 +62,14 @@ final class BenchPutCommand implements Callable<Integer> {
                 FrameParser.FRAME_BYTES_MAX);
         LoadOptions load = bench.load(command, topic, size, 1, isVerified);
         ServerConnection connection = group.root().connect(command, server);
-        connection.call(new Command.Register(topic));
-        Place start = isVerified ? ServerConnection.await(connection.client().end(topic)) : null;
+        connection.call(new Command.Register(Partition.of(load.topic()).topic()));
+        Map<String, Place> starts = new LinkedHashMap<>();
+        if (isVerified) {
+            TopicStates.pipelined(
+                    TopicPartitions.of(connection, load.topic()).names(),
+                    connection.client()::end,
+                    starts::put);
+        }
         try (BenchRun run =
                 new BenchRun(
                         group.root(), group.root().clientOptions(command, server), load, "put")) {
@@ -68,12 +77,18 @@ final class BenchPutCommand implements Callable<Integer> {
             if (isVerified && run.load().isStopped()) {
                 group.root().note("Skipping verification because the benchmark was interrupted.");
             } else if (isVerified) {
-                group.root().note("Verifying the entries, starting at " + start);
+                group.root()
+                        .note(
+                                starts.size() == 1
+                                        ? "Verifying the entries, starting at "
+                                                + starts.get(load.topic())
+                                        : "Verifying the entries of "
+                                                + starts.size()
+                                                + " partitions");
                 report.add(
                         "read back",
                         ServerConnection.await(
-                                ReadBack.run(
-                                        connection.client(), topic, start, run.load().account())));
+                                ReadBack.run(connection.client(), starts, run.load().account())));
             }
             group.root()
                     .writeLine(

@@ -14,6 +14,10 @@ final class CliFailure extends RuntimeException {
     private static final String READER_GONE =
             "cannot write to standard output: the pipe was closed";
 
+    /** Replaces what a node of an earlier release says about a new verb or a partition's name. */
+    private static final String NEEDS_UPGRADE =
+            "the node runs an earlier release, which has no records, topic offsets or partitions; upgrade all nodes of the cluster";
+
     private final int exitCode;
 
     CliFailure(int exitCode, String message) {
@@ -33,6 +37,10 @@ final class CliFailure extends RuntimeException {
                 .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
                 .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
                 .replace("LEAVE does that", "use 'walrus node leave' instead")
+                .replaceFirst(
+                        "no such command: .?(APPENDR|READR|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
+                        NEEDS_UPGRADE)
+                .replaceFirst("a name is 1-128 .*; came: .?[\\w.-]+@\\d+.?$", NEEDS_UPGRADE)
                 .replaceFirst("SKIP (\\S+) 0 0 moves", "'walrus cursor skip $1' moves")
                 .replaceFirst("REMOVE (\\d+) force gives", "'walrus node remove $1 --force' gives");
     }

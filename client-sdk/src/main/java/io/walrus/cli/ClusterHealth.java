@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  *
  * @param nodes what each node of the cluster said of itself
  * @param topics how many topics were looked at
+ * @param partitions how many partitions were looked at, including those that hold Kafka's commits
  * @param draining nodes that are being emptied, which is no problem
  * @param replicas how the replicas stand, which is no problem either; null if the asked node says
  *     nothing
@@ -27,6 +28,7 @@ import java.util.stream.Collectors;
 record ClusterHealth(
         List<NodeAnswer> nodes,
         int topics,
+        int partitions,
         Set<Integer> draining,
         ReplicaView replicas,
         List<String> problems) {
@@ -38,13 +40,21 @@ record ClusterHealth(
     static ClusterHealth ask(ServerConnection connection) {
         ClusterView cluster = ClusterView.of(StateTable.parse(ClusterCommand.metrics(connection)));
         List<NodeAnswer> nodes = askNodes(connection, cluster);
-        Map<String, JsonObject> topics = TopicStates.of(connection, TopicStates.names(connection));
+        Map<String, Map<String, JsonObject>> topics =
+                TopicStates.byTopic(connection, TopicStates.names(connection));
+        Map<String, JsonObject> partitions = TopicStates.flatten(topics);
+        partitions.putAll(TopicStates.hidden(connection));
         List<String> problems = new ArrayList<>();
         addNodeProblems(problems, nodes);
         addLeaderProblems(problems, cluster, nodes);
-        addTopicProblems(problems, topics, nodes);
+        addTopicProblems(problems, partitions, nodes);
         return new ClusterHealth(
-                nodes, topics.size(), cluster.draining(), replicas(cluster, nodes), problems);
+                nodes,
+                topics.size(),
+                partitions.size(),
+                cluster.draining(),
+                replicas(cluster, nodes),
+                problems);
     }
 
     boolean isWell() {
@@ -62,7 +72,10 @@ record ClusterHealth(
                                 answering(),
                                 counted(nodes.size(), "node")
                                         + (answering() == 1 ? " answers" : " answer"),
-                                counted(topics, "topic"),
+                                counted(topics, "topic")
+                                        + (partitions == topics
+                                                ? ""
+                                                : ", " + counted(partitions, "partition")),
                                 drained(),
                                 replicated()
                                         + warnings().stream()

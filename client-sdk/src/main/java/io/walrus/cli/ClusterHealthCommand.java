@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster health}. */
 @CommandLine.Command(
         name = "health",
-        description = "Check every node and topic, and report whether the cluster is healthy.",
+        description =
+                "Check every node, topic and partition, and report whether the cluster is healthy.",
         mixinStandardHelpOptions = true,
         footer = {"", "The exit code is 1 if the cluster is not healthy."})
 final class ClusterHealthCommand implements Callable<Integer> {
@@ -64,6 +65,9 @@ final class ClusterHealthCommand implements Callable<Integer> {
                         .put("topics", health.topics())
                         .put("draining", new JsonArray(List.copyOf(health.draining())))
                         .put("problems", health.problems());
+        if (health.partitions() != health.topics()) {
+            json.put("partitions", health.partitions());
+        }
         if (!health.warnings().isEmpty()) {
             json.put("warnings", health.warnings());
         }

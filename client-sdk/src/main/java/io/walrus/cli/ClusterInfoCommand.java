@@ -49,6 +49,9 @@ final class ClusterInfoCommand implements Runnable {
             table.row("replicas wanted", replicas.factor());
             table.row("replicas", replicas.sentence());
         }
+        if (!cluster.kafkaAddresses().isEmpty()) {
+            table.row("kafka bootstrap", String.join(",", cluster.kafkaAddresses()));
+        }
         return table.text();
     }
 }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster leases}. */
 @CommandLine.Command(
         name = "leases",
-        description = "Show which node holds the write lease for each topic.",
+        description = "Show which node holds the write lease for each topic or partition.",
         mixinStandardHelpOptions = true)
 final class ClusterLeasesCommand implements Runnable {
 
@@ -32,7 +32,9 @@ final class ClusterLeasesCommand implements Runnable {
     @Override
     public void run() {
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
-        Map<String, JsonObject> states = TopicStates.of(connection, TopicStates.names(connection));
+        Map<String, JsonObject> states =
+                TopicStates.flatten(TopicStates.byTopic(connection, TopicStates.names(connection)));
+        states.putAll(TopicStates.hidden(connection));
         if (node != null) {
             states.values().removeIf(state -> !node.equals(state.getInteger("leader_node")));
         }

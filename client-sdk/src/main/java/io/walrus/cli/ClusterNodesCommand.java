@@ -1,5 +1,8 @@
 package io.walrus.cli;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,15 +43,26 @@ final class ClusterNodesCommand implements Runnable {
                         .words("CLIENTS")
                         .words("RAFT")
                         .numbers("REPLICATED");
+        boolean hasKafka = !cluster.kafkaAddresses().isEmpty();
+        if (hasKafka) {
+            table.words("KAFKA");
+        }
         cluster.nodes()
                 .forEach(
-                        (id, node) ->
-                                table.row(
-                                        id,
-                                        cluster.roleOf(id, role(cluster, id)),
-                                        node.clientAddress(),
-                                        node.raftAddress(),
-                                        cluster.replicated().get(id)));
+                        (id, node) -> {
+                            List<Object> row =
+                                    new ArrayList<>(
+                                            Arrays.asList(
+                                                    id,
+                                                    cluster.roleOf(id, role(cluster, id)),
+                                                    node.clientAddress(),
+                                                    node.raftAddress(),
+                                                    cluster.replicated().get(id)));
+                            if (hasKafka) {
+                                row.add(node.kafkaAddress());
+                            }
+                            table.row(row.toArray());
+                        });
         return table.text();
     }
 

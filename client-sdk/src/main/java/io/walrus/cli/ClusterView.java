@@ -43,8 +43,8 @@ record ClusterView(
         List<String> warnings,
         List<String> stalls) {
 
-    /** Where a node listens, for other nodes and for clients. */
-    record Node(String raftAddress, String clientAddress) {
+    /** Where a node listens, for other nodes, for clients, and for Kafka clients if at all. */
+    record Node(String raftAddress, String clientAddress, String kafkaAddress) {
 
         /** The client address, with a host that can be reached where it names any interface. */
         String reachableAddress() {
@@ -69,7 +69,10 @@ record ClusterView(
             JsonObject node = object(listed, id);
             nodes.put(
                     Integer.valueOf(id),
-                    new Node(node.getString("addr"), node.getString("client_addr")));
+                    new Node(
+                            node.getString("addr"),
+                            node.getString("client_addr"),
+                            node.getString("kafka_addr")));
         }
         Map<Integer, Long> replicated = new TreeMap<>();
         JsonObject replication = object(metrics, "replication");
@@ -116,6 +119,11 @@ record ClusterView(
                             .formatted(more, more == 1 ? "segment is" : "segments are"));
         }
         return stalls;
+    }
+
+    /** The addresses of the nodes that have a Kafka listener. */
+    List<String> kafkaAddresses() {
+        return nodes.values().stream().map(Node::kafkaAddress).filter(Objects::nonNull).toList();
     }
 
     boolean hasLeader() {

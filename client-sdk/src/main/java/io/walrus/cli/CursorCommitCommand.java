@@ -1,9 +1,9 @@
 package io.walrus.cli;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,7 +29,10 @@ final class CursorCommitCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(index = "1", paramLabel = "CURSOR", description = "The name of the cursor.")
@@ -39,7 +42,7 @@ final class CursorCommitCommand implements Runnable {
             index = "2",
             paramLabel = "PLACE",
             description =
-                    "The next entry to read: SEGMENT:OFFSET, beginning, end, or a time such as -1h.")
+                    "The next entry to read: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as -1h.")
     private String text;
 
     @Option(
@@ -50,7 +53,7 @@ final class CursorCommitCommand implements Runnable {
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
-        WalrusCommand.topic(command, topic);
+        topic = WalrusCommand.topicOrPartition(command, topic);
         try {
             new Command.Cursor(topic, name);
         } catch (IllegalArgumentException illegal) {
@@ -58,22 +61,51 @@ final class CursorCommitCommand implements Runnable {
         }
         PlaceParser word = PlaceParser.parse(command, "PLACE", text);
         ServerConnection connection = group.root().connect(command, server);
-        long topicId = word.topicId(connection, topic);
-        Place place = word.in(connection.client(), topic);
-        if (isBackAllowed) {
-            connection.call(topicId, seek(connection, place));
-        } else {
-            connection.call(
-                    topicId, new Command.Commit(topic, name, place.segment(), place.offset()));
-        }
-        group.root().note("OK " + place);
+        TopicPartitions partitions = TopicPartitions.of(connection, topic);
+        word.checkAppliesTo(partitions);
+        Map<String, Place> present =
+                isBackAllowed ? presentPlaces(connection, partitions) : Map.of();
+        partitions
+                .states(connection)
+                .forEach(
+                        (partition, state) -> {
+                            Place to = word.in(connection.client(), partition);
+                            Place from = present.get(partition);
+                            // SEEK moves only from the present place, so a concurrent move is not
+                            // overwritten.
+                            connection.call(
+                                    word.topicId(state),
+                                    from == null
+                                            ? new Command.Commit(
+                                                    partition, name, to.segment(), to.offset())
+                                            : new Command.Seek(
+                                                    partition,
+                                                    name,
+                                                    from.segment(),
+                                                    from.offset(),
+                                                    to.segment(),
+                                                    to.offset()));
+                            group.root()
+                                    .note(
+                                            "OK "
+                                                    + (partitions.isSeveral()
+                                                            ? partition + " "
+                                                            : "")
+                                                    + to);
+                        });
     }
 
-    /** Only from its present place: a concurrent move is not overwritten. */
-    private Command.Seek seek(ServerConnection connection, Place to) {
-        JsonObject all = StateTable.parse((Reply.Json) connection.call(new Command.Cursors(topic)));
-        JsonObject from = all.getJsonObject(name);
-        if (from == null) {
+    /** The cursor's place in each partition that has one. */
+    private Map<String, Place> presentPlaces(
+            ServerConnection connection, TopicPartitions partitions) {
+        Map<String, Place> places = new HashMap<>();
+        for (String partition : partitions.names()) {
+            Place at = ServerConnection.await(connection.client().cursors(partition)).get(name);
+            if (at != null) {
+                places.put(partition, at);
+            }
+        }
+        if (places.isEmpty()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     topic
@@ -81,12 +113,6 @@ final class CursorCommitCommand implements Runnable {
                             + name
                             + "; list its cursors with 'walrus cursor list', or omit --back to create this one");
         }
-        return new Command.Seek(
-                topic,
-                name,
-                from.getInteger("segment"),
-                from.getLong("offset"),
-                to.segment(),
-                to.offset());
+        return places;
     }
 }

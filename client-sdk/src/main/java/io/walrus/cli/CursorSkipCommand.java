@@ -27,7 +27,10 @@ final class CursorSkipCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(
@@ -35,22 +38,40 @@ final class CursorSkipCommand implements Runnable {
             arity = "0..1",
             paramLabel = "PLACE",
             description =
-                    "The next entry for 'walrus get': SEGMENT:OFFSET, end, or a time"
+                    "The next entry for 'walrus get': SEGMENT:OFFSET, offset:N, end, or a time"
                             + " such as -1h. Default: the next entry that still exists.")
     private String text;
 
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
-        WalrusCommand.topic(command, topic);
+        topic = WalrusCommand.topicOrPartition(command, topic);
         PlaceParser word = text == null ? null : PlaceParser.parse(command, "PLACE", text);
         ServerConnection connection = group.root().connect(command, server);
-        long topicId = word == null ? 0 : word.topicId(connection, topic);
-        var at = (Reply.Place) connection.call(topicId, skip(connection, word));
-        group.root().note("OK " + new Place(at.segment(), at.offset()));
+        TopicPartitions partitions = TopicPartitions.of(connection, topic);
+        if (word != null) {
+            word.checkAppliesTo(partitions);
+        }
+        partitions
+                .states(connection)
+                .forEach(
+                        (partition, state) -> {
+                            long topicId = word == null ? 0 : word.topicId(state);
+                            var at =
+                                    (Reply.Place)
+                                            connection.call(
+                                                    topicId, skip(connection, partition, word));
+                            group.root()
+                                    .note(
+                                            "OK "
+                                                    + (partitions.isSeveral()
+                                                            ? partition + " "
+                                                            : "")
+                                                    + new Place(at.segment(), at.offset()));
+                        });
     }
 
-    private Command.Skip skip(ServerConnection connection, PlaceParser word) {
+    private static Command.Skip skip(ServerConnection connection, String topic, PlaceParser word) {
         if (word == null) {
             return new Command.Skip(topic, 0, 0);
         }

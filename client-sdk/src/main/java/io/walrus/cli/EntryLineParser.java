@@ -10,6 +10,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.walrus.client.KeyedEntry;
 import io.walrus.client.Place;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,7 +22,9 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +69,13 @@ final class EntryLineParser {
     private @Nullable Buffer payload;
     private @Nullable String key;
 
-    private EntryLineParser(CharBuffer line, JsonParser parser) {
+    private final boolean isRecord;
+    private TopicRecord attributes = TopicRecord.of(null);
+    private @Nullable Integer partition;
+    private boolean isNullValue;
+
+    private EntryLineParser(CharBuffer line, JsonParser parser, boolean isRecord) {
+        this.isRecord = isRecord;
         this.line = line;
         this.parser = parser;
     }
@@ -87,10 +98,37 @@ final class EntryLineParser {
                 line.put(0, ' ');
             }
             try (JsonParser parser = JSON.createParser(line.array(), 0, line.limit())) {
-                return new EntryLineParser(line, parser).parse();
+                return new EntryLineParser(line, parser, isRecord(line)).parse();
             }
         } catch (IOException impossible) {
             throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** The format decides what the other fields mean, and a tool may have moved it after them. */
+    private static boolean isRecord(CharBuffer line) throws IOException {
+        if (!line.toString().contains(EntryLine.FORMAT)) {
+            return false;
+        }
+        try (JsonParser parser = JSON.createParser(line.array(), 0, line.limit())) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                if (parser.nextToken() != JsonToken.VALUE_NULL
+                        && parser.currentName().equals(EntryLine.FORMAT)) {
+                    String version = parser.getText().replaceFirst("\\.0$", "");
+                    if (!version.equals("1") && !version.equals("2")) {
+                        throw invalid(
+                                "\"%s\" must be 1 or 2, found %s; import the file with the release that wrote it"
+                                        .formatted(EntryLine.FORMAT, shortened(version)));
+                    }
+                    return version.equals("2");
+                }
+                parser.skipChildren();
+            }
+            return false;
+        } catch (JsonProcessingException broken) {
+            // The second pass explains the damage, and must not stumble over the headers first.
+            return true;
         }
     }
 
@@ -118,21 +156,29 @@ final class EntryLineParser {
         if (rest < line.limit()) {
             throw invalid("expected the line to end after the closing }, found " + at(rest));
         }
-        if (payload == null) {
+        if (isNullValue && payload != null) {
+            throw invalid(
+                    "expected either \"null_value\" or a field \"text\" or \"base64\", found both");
+        }
+        if (payload == null && !isNullValue) {
             throw invalid(
                     "expected the entry in a field \"text\" or \"base64\", found "
-                            + (otherFields.isEmpty() ? "neither" : "only " + otherFields));
+                            + (otherFields.isEmpty() ? "neither" : "only " + otherFields)
+                            + (isRecord ? "; for a null value, write \"null_value\":true" : ""));
         }
         boolean hasPlace = 1 <= segment && segment <= Integer.MAX_VALUE && offset >= 0;
         return new EntryLine(
                 hasPlace ? new Place((int) segment, offset) : null,
                 time,
-                key == null ? payload : withKey(key, payload));
+                attributes.withValue(
+                        key == null || payload == null ? payload : withKey(key, payload)),
+                partition,
+                StoredRecord.NO_OFFSET);
     }
 
     private void readField(JsonToken value) throws IOException {
         // Tools that give all records the same fields write null for a missing one.
-        if (value == JsonToken.VALUE_NULL) {
+        if (value == JsonToken.VALUE_NULL || (isRecord && readRecordField(value))) {
             return;
         }
         switch (field) {
@@ -151,13 +197,117 @@ final class EntryLineParser {
             }
             case "headers" ->
                     throw invalid(
-                            "found a field \"headers\"; headers belong in the first line of the entry itself");
+                            "found a field \"headers\"; add \"walrus_format\":2 to import the line as a record, or put the headers in the first line of the entry itself");
             default -> {
                 if (otherFields.length() < 3 * SHOWN_CHARS_MAX) {
                     otherFields += (otherFields.isEmpty() ? "" : ", ") + quoted(field);
                 }
             }
         }
+    }
+
+    /** Reads a field of format 2, or returns false if the field means the same in format 1. */
+    private boolean readRecordField(JsonToken value) throws IOException {
+        switch (field) {
+            case EntryLine.FORMAT, "topic_offset" -> {}
+            case "partition" -> partition = partition(value);
+            case "timestamp" -> attributes = attributes.withTimestamp(exactTime());
+            case "not_before" -> attributes = attributes.withNotBefore(exactTime());
+            case "headers" ->
+                    attributes =
+                            new TopicRecord(
+                                    attributes.key(),
+                                    headers(value),
+                                    attributes.timestampMillis(),
+                                    attributes.notBeforeMillis(),
+                                    null);
+            case "key", "key_base64" -> {
+                if (attributes.key() != null) {
+                    throw invalid("expected one field \"key\" or \"key_base64\", found two");
+                }
+                attributes =
+                        attributes.withKey(
+                                field.equals("key") ? utf8(string(value)) : base64(string(value)));
+            }
+            case "null_value" -> {
+                if (!value.isBoolean()) {
+                    throw invalid("\"null_value\" must be true or false, found " + found(value));
+                }
+                isNullValue = value == JsonToken.VALUE_TRUE;
+            }
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Tools that pad a column with nulls write its numbers as {@code 2.0}. */
+    private int partition(JsonToken value) throws IOException {
+        String digits = parser.getText().replaceFirst("\\.0$", "");
+        if (!digits.matches("[0-9]{1,9}") || Integer.parseInt(digits) >= Partition.COUNT_MAX) {
+            throw invalid(
+                    "\"partition\" must be a whole number from 0 to %d, found %s"
+                            .formatted(Partition.COUNT_MAX - 1, found(value)));
+        }
+        return Integer.parseInt(digits);
+    }
+
+    private Instant exactTime() throws IOException {
+        Optional<Instant> exact =
+                TimeParser.parseExact(parser.getText()).filter(TimeParser::fitsRecord);
+        if (exact.isEmpty()) {
+            throw invalid(
+                    ("\"%s\" must be a time in 1970 or later with its zone, such as \"2026-03-01T12:30:00Z\","
+                                    + " or Unix time such as 1772368200000, found %s")
+                            .formatted(field, found(parser.currentToken())));
+        }
+        return exact.get();
+    }
+
+    private List<TopicRecord.Header> headers(JsonToken value) throws IOException {
+        if (value != JsonToken.START_ARRAY) {
+            throw invalidHeaders(found(value));
+        }
+        var headers = new ArrayList<TopicRecord.Header>();
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            if (parser.currentToken() != JsonToken.START_OBJECT) {
+                throw invalidHeaders(found(parser.currentToken()) + " in the array");
+            }
+            headers.add(header());
+        }
+        field = "headers";
+        return headers;
+    }
+
+    /** An unknown field is refused, because a header without "text" would silently become null. */
+    private TopicRecord.Header header() throws IOException {
+        String name = null;
+        Buffer bytes = null;
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+            field = parser.currentName();
+            JsonToken value = parser.nextToken();
+            if (value == JsonToken.VALUE_NULL) {
+                continue;
+            }
+            if (field.equals("name") && name == null) {
+                name = utf8(string(value)).toString();
+            } else if ((field.equals("text") || field.equals("base64")) && bytes == null) {
+                bytes = field.equals("text") ? utf8(string(value)) : base64(string(value));
+            } else {
+                throw invalidHeaders("the extra field " + quoted(field) + " in a header");
+            }
+        }
+        if (name == null) {
+            throw invalidHeaders("a header without \"name\"");
+        }
+        return new TopicRecord.Header(name, bytes);
+    }
+
+    private static IllegalArgumentException invalidHeaders(String found) {
+        return invalid(
+                "\"headers\" must be an array such as [{\"name\":\"source\",\"text\":\"web\"}], found "
+                        + found);
     }
 
     private long number(JsonToken value) throws IOException {
@@ -178,13 +328,19 @@ final class EntryLineParser {
         if (value == JsonToken.VALUE_STRING) {
             return parser.getText();
         }
-        String found =
-                switch (value) {
-                    case START_OBJECT -> "an object";
-                    case START_ARRAY -> "an array";
-                    default -> shortened(parser.getText());
-                };
-        throw invalid("\"%s\" must be a string in double quotes, found %s".formatted(field, found));
+        throw invalid(
+                "\"%s\" must be a string in double quotes, found %s"
+                        .formatted(field, found(value)));
+    }
+
+    /** The current value, for a message. */
+    private String found(JsonToken value) throws IOException {
+        return switch (value) {
+            case START_OBJECT -> "an object";
+            case START_ARRAY -> "an array";
+            case VALUE_STRING -> quoted(parser.getText());
+            default -> shortened(parser.getText());
+        };
     }
 
     private Buffer utf8(String text) {
@@ -205,7 +361,7 @@ final class EntryLineParser {
     }
 
     /** Also accepts wrapped lines and the URL-safe alphabet. */
-    private static Buffer base64(String text) {
+    private Buffer base64(String text) {
         String standard =
                 text.replace("\n", "")
                         .replace("\r", "")
@@ -216,8 +372,8 @@ final class EntryLineParser {
             return Buffer.buffer(Base64.getDecoder().decode(standard));
         } catch (IllegalArgumentException wrong) {
             throw invalid(
-                    "\"base64\" must be in Base64, found %s (%s)"
-                            .formatted(quoted(text), wrong.getMessage()));
+                    "\"%s\" must be in Base64, found %s (%s)"
+                            .formatted(field, quoted(text), wrong.getMessage()));
         }
     }
 

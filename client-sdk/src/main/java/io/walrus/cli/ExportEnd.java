@@ -6,19 +6,22 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Where an export resumes in an existing file. Finding that out changes nothing.
  *
- * @param last the last entry in the file; null if there is none
+ * @param lasts the last entry of each partition in the file
  * @param keptBytes the uncompressed size of the lines that stay
  * @param isTorn whether something incomplete follows them
  * @param lacksNewline whether the last entry is complete except for its newline
  * @param gzip null if the file is not compressed
  */
 record ExportEnd(
-        @Nullable EntryLine last,
+        Map<Integer, EntryLine> lasts,
         long keptBytes,
         boolean isTorn,
         boolean lacksNewline,
@@ -33,12 +36,12 @@ record ExportEnd(
      */
     static ExportEnd find(Path file, boolean isZipped) throws IOException {
         if (!Files.isRegularFile(file) || Files.size(file) == 0) {
-            return new ExportEnd(null, 0, false, false, null);
+            return new ExportEnd(Map.of(), 0, false, false, null);
         }
         GzipFile gzip = isZipped || GzipFile.hasMagic(file) ? checkGzip(file) : null;
         try (InputStream in = gzip == null ? Files.newInputStream(file) : gzip.open()) {
             ExportEnd end = read(file, LineSource.ofEntries(in), gzip);
-            if (end.last() != null && end.last().place() == null) {
+            if (end.lasts().values().stream().anyMatch(last -> last.place() == null)) {
                 throw refused(file, "its last entry has no \"segment\" and \"offset\"");
             }
             return end;
@@ -65,7 +68,7 @@ record ExportEnd(
             throws IOException {
         boolean isGzipTorn = gzip != null && gzip.isTorn();
         long unverifiedFrom = gzip == null ? Long.MAX_VALUE : gzip.verifiedBytes();
-        EntryLine last = null;
+        Map<Integer, EntryLine> lasts = new TreeMap<>();
         long bytes = 0;
         for (byte[] line = lines.next(); line != null; line = lines.next()) {
             if (!EntryLine.isBlank(line)) {
@@ -73,13 +76,15 @@ record ExportEnd(
                 try {
                     entry = EntryLineParser.parse(line);
                 } catch (IllegalArgumentException invalid) {
-                    if (!lines.isEnded() && (last != null || isStartOfExport(line))) {
-                        return new ExportEnd(last, bytes, true, false, gzip);
+                    if (!lines.isEnded() && (!lasts.isEmpty() || isStartOfExport(line))) {
+                        return new ExportEnd(lasts, bytes, true, false, gzip);
                     }
                     throw refused(
                             file,
                             "line %d: %s".formatted(lines.lineNumber(), invalid.getMessage()));
                 }
+                // A topic's first partition is the one that it had before it got more.
+                EntryLine last = lasts.put(Objects.requireNonNullElse(entry.partition(), 0), entry);
                 // No checksum vouches for these lines, and damaged gzip data tends to repeat lines.
                 if (bytes >= unverifiedFrom && last != null && !follows(entry, last)) {
                     throw refused(
@@ -87,14 +92,13 @@ record ExportEnd(
                             "line %d is out of order, so the gzip data is damaged"
                                     .formatted(lines.lineNumber()));
                 }
-                last = entry;
             }
             if (!lines.isEnded()) {
-                return new ExportEnd(last, bytes + line.length, isGzipTorn, true, gzip);
+                return new ExportEnd(lasts, bytes + line.length, isGzipTorn, true, gzip);
             }
             bytes += line.length + 1L;
         }
-        return new ExportEnd(last, bytes, isGzipTorn, false, gzip);
+        return new ExportEnd(lasts, bytes, isGzipTorn, false, gzip);
     }
 
     /** Whether a first line without an end is what an interrupted export or a power cut leaves. */

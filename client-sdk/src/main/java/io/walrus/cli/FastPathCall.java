@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.FrameRefused;
 import io.walrus.protocol.MalformedReplyException;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyParser;
 import io.walrus.protocol.Verb;
@@ -44,6 +46,7 @@ final class FastPathCall {
     private static final byte[] OK = "OK".getBytes(US_ASCII);
     private static final byte[] OK_AND_MORE = "OK ".getBytes(US_ASCII);
     private static final byte[] EMPTY = "EMPTY".getBytes(US_ASCII);
+    private static final byte[] BAD_REQUEST = "ERR BAD_REQUEST ".getBytes(US_ASCII);
     private static final byte[] OBJECT = "{".getBytes(US_ASCII);
     private static final byte[] ARRAY = "[".getBytes(US_ASCII);
 
@@ -57,13 +60,27 @@ final class FastPathCall {
         this.nanoClock = nanoClock;
     }
 
-    /** The exit code; empty if nothing was sent, and the whole command line has to do it. */
+    /**
+     * The exit code; empty if nothing was changed or printed, and the whole command line has to do
+     * it.
+     */
     OptionalInt run() {
         try (Socket socket = connected()) {
             if (socket == null) {
                 return OptionalInt.empty();
             }
-            tell(answerOn(socket));
+            byte[] answer = answerOn(socket, request);
+            OptionalInt partitions =
+                    request.verb() == Verb.APPENDR ? partitionsIn(answer) : OptionalInt.empty();
+            if (partitions.isPresent()) {
+                answer = answerOn(socket, request.routed(partitions.getAsInt()));
+            }
+            if (request.verb() == Verb.STATE
+                    && new String(answer, US_ASCII).contains("\"partition_states\"")) {
+                // The segments of the other partitions take further requests.
+                return OptionalInt.empty();
+            }
+            tell(answer);
             return OptionalInt.of(ExitCode.OK);
         } catch (CliFailure failure) {
             if (failure.isReaderGone()) {
@@ -88,10 +105,19 @@ final class FastPathCall {
         }
     }
 
-    private byte[] answerOn(Socket socket) {
+    /** The number of partitions, if the reply refuses a request because it names none of them. */
+    private static OptionalInt partitionsIn(byte[] body) {
+        return startsWith(body, BAD_REQUEST)
+                ? Partition.countInRefusal(
+                        ErrorCode.BAD_REQUEST,
+                        new String(body, US_ASCII).substring(BAD_REQUEST.length))
+                : OptionalInt.empty();
+    }
+
+    private byte[] answerOn(Socket socket, FastPathRequest sent) {
         long deadlineNanos = nanoClock.getAsLong() + REPLY_NANOS;
         try {
-            socket.getOutputStream().write(request.frame());
+            socket.getOutputStream().write(sent.frame());
             byte[] head = read(socket, LENGTH_BYTES, deadlineNanos);
             long length =
                     ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getInt() & 0xffff_ffffL;
@@ -137,13 +163,16 @@ final class FastPathCall {
     void tell(byte[] body) {
         boolean isChange = request.verb() == Verb.PUT || request.verb() == Verb.REGISTER;
         boolean isGet = request.verb() == Verb.GET;
-        if (isChange && body.length == OK.length && startsWith(body, OK)) {
+        boolean isRecord = request.verb() == Verb.APPENDR;
+        boolean isJson = request.verb() == Verb.STATE || request.verb() == Verb.METRICS;
+        if (isChange && body.length == OK.length && startsWith(body, OK)
+                || isRecord && startsWith(body, OK_AND_MORE)) {
             writer.note("OK");
         } else if (isGet && startsWith(body, OK_AND_MORE)) {
             print(body, OK_AND_MORE.length);
         } else if (isGet && body.length == EMPTY.length && startsWith(body, EMPTY)) {
             writer.note(GetCommand.nothingMore(request.topic(), 0));
-        } else if (!isChange && !isGet && (startsWith(body, OBJECT) || startsWith(body, ARRAY))) {
+        } else if (isJson && (startsWith(body, OBJECT) || startsWith(body, ARRAY))) {
             print(body, 0);
         } else {
             throw refusal(body);

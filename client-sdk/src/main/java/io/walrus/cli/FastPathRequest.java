@@ -2,6 +2,10 @@ package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
 import java.io.ByteArrayOutputStream;
@@ -13,15 +17,16 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A command that is one request and is written in the plainest way: {@code put TOPIC DATA}, {@code
- * get TOPIC}, {@code register TOPIC}, {@code state TOPIC} or {@code metrics}, with one {@code
- * --addr HOST:PORT} in front or behind, or none.
+ * A command that is one request and is written in the plainest way: {@code put TOPIC [--record-key
+ * KEY] DATA}, {@code get TOPIC}, {@code register TOPIC}, {@code state TOPIC} or {@code metrics},
+ * with one {@code --addr HOST:PORT} in front or behind, or none.
  *
- * @param verb one of those five
+ * @param verb one of those five, or APPENDR for an entry with a key
  * @param topic a legal name, empty for METRICS
  * @param data the entry of a PUT, else empty
+ * @param key the key of an APPENDR, else empty
  */
-record FastPathRequest(String host, int port, Verb verb, String topic, byte[] data) {
+record FastPathRequest(String host, int port, Verb verb, String topic, byte[] data, byte[] key) {
 
     private static final String HOST = "127.0.0.1";
     private static final int PORT = 8080;
@@ -29,6 +34,9 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
     private static final int PORT_MAX = 65_535;
     private static final int LENGTH_BYTES = 4;
     private static final byte[] NO_DATA = {};
+
+    /** The longest key whose length is a single byte in {@link RecordFormat}. */
+    private static final int KEY_BYTES_MAX = 127;
 
     /** What the arguments ask for; null: written in some other way, or wrongly. */
     static FastPathRequest of(String[] arguments, Charset argumentCharset) {
@@ -45,16 +53,23 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
         if (!StandardCharsets.UTF_8.equals(argumentCharset) && !isAscii(words)) {
             return null;
         }
+        boolean hasKey =
+                words.size() == 5
+                        && words.get(0).equals("put")
+                        && words.get(2).equals("--record-key");
+        if (hasKey) {
+            words = List.of("put", words.get(1), words.get(4), words.get(3));
+        }
         int colon = address.indexOf(':');
         int port = colon <= 0 ? 0 : port(address.substring(colon + 1));
         if (port == 0 || !TopicName.isLegal(address.substring(0, colon)) || hasOption(words)) {
             return null;
         }
-        return at(address.substring(0, colon), port, words);
+        return at(address.substring(0, colon), port, words, hasKey);
     }
 
-    private static FastPathRequest at(String host, int port, List<String> words) {
-        Verb verb = verb(words);
+    private static FastPathRequest at(String host, int port, List<String> words, boolean hasKey) {
+        Verb verb = hasKey ? Verb.APPENDR : verb(words);
         if (verb == null) {
             return null;
         }
@@ -62,8 +77,17 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
         if (verb != Verb.METRICS && !TopicName.isLegal(topic)) {
             return null;
         }
-        byte[] data = verb == Verb.PUT ? words.get(2).getBytes(StandardCharsets.UTF_8) : NO_DATA;
-        return new FastPathRequest(host, port, verb, topic, data);
+        byte[] data = words.size() > 2 ? words.get(2).getBytes(StandardCharsets.UTF_8) : NO_DATA;
+        byte[] key = hasKey ? words.get(3).getBytes(StandardCharsets.UTF_8) : NO_DATA;
+        return key.length > KEY_BYTES_MAX
+                ? null
+                : new FastPathRequest(host, port, verb, topic, data, key);
+    }
+
+    /** The same request for the partition of its key. */
+    FastPathRequest routed(int partitions) {
+        String name = new Partition(topic, Partitioner.ofKey(key, partitions)).name();
+        return new FastPathRequest(host, port, verb, name, data, key);
     }
 
     private static Verb verb(List<String> words) {
@@ -117,6 +141,8 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
         return switch (verb) {
             case REGISTER -> new Command.Register(topic);
             case PUT -> new Command.Put(topic, Buffer.buffer(data));
+            case APPENDR ->
+                    new RecordCommand.Append(topic, 0, 0, 0, List.of(Buffer.buffer(record())));
             case GET -> new Command.Get(topic);
             case STATE -> new Command.State(topic);
             case METRICS -> new Command.Metrics();
@@ -135,11 +161,29 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
         if (verb == Verb.PUT) {
             body.write(' ');
             body.writeBytes(data);
+        } else if (verb == Verb.APPENDR) {
+
+            body.writeBytes(" 0 0 0 1 ".getBytes(StandardCharsets.US_ASCII));
+            body.writeBytes(framed(record()));
         }
-        return ByteBuffer.allocate(LENGTH_BYTES + body.size())
+        return framed(body.toByteArray());
+    }
+
+    /** Encodes the record without {@link RecordFormat#encode}, whose buffers are slow to load. */
+    private byte[] record() {
+        return ByteBuffer.allocate(2 + key.length + data.length)
+                .put((byte) RecordFormat.KEY)
+                .put((byte) key.length)
+                .put(key)
+                .put(data)
+                .array();
+    }
+
+    private static byte[] framed(byte[] bytes) {
+        return ByteBuffer.allocate(LENGTH_BYTES + bytes.length)
                 .order(ByteOrder.LITTLE_ENDIAN)
-                .putInt(body.size())
-                .put(body.toByteArray())
+                .putInt(bytes.length)
+                .put(bytes)
                 .array();
     }
 

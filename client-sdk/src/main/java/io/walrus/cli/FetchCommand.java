@@ -1,18 +1,22 @@
 package io.walrus.cli;
 
+import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus fetch TOPIC SEGMENT OFFSET}. */
+/** {@code walrus fetch TOPIC SEGMENT OFFSET}, and {@code walrus fetch TOPIC --offset N}. */
 @CommandLine.Command(
         name = "fetch",
-        description = "Print the entry at a segment and offset, without moving a cursor.",
+        description =
+                "Print the entry at a segment and offset, or at a topic offset, without moving a cursor.",
         mixinStandardHelpOptions = true)
 final class FetchCommand implements Runnable {
 
@@ -20,40 +24,95 @@ final class FetchCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(
             index = "1",
+            arity = "0..1",
             paramLabel = "SEGMENT",
             description = "The segment number, starting at 1.")
-    private int segment;
+    private Integer segment;
 
     @Parameters(
             index = "2",
+            arity = "0..1",
             paramLabel = "OFFSET",
             description = "The offset within the segment, starting at 0.")
-    private long offset;
+    private Long offset;
+
+    @Option(
+            names = "--offset",
+            paramLabel = "N",
+            description = "The entry's topic offset, instead of SEGMENT and OFFSET.")
+    private Long topicOffset;
 
     @Override
     public void run() {
-        Reply reply = root.connect(spec.commandLine(), server).call(command());
-        if (reply instanceof Reply.Fetched fetched) {
-            root.writeEntry(fetched.payload(), output.separator());
+        CommandLine command = spec.commandLine();
+        String name = partition.select(command, topic);
+        output.check(command);
+        check(command, name);
+        ServerConnection connection = root.connect(command, server);
+        if (topicOffset != null || output.needsRecords()) {
+            fetchRecord(connection, name);
+        } else if (connection.call(new Command.Fetch(name, segment, offset))
+                instanceof Reply.Fetched fetched) {
+            output.print(root, fetched.payload());
             root.flush();
             root.note("next offset: " + fetched.nextOffset());
         } else {
-            root.note("EMPTY: " + topic + " has no entry at " + segment + ":" + offset);
+            noteEmpty(name);
         }
     }
 
-    private Command.Fetch command() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        try {
-            return new Command.Fetch(name, segment, offset);
-        } catch (IllegalArgumentException outOfRange) {
-            throw new CommandLine.ParameterException(spec.commandLine(), outOfRange.getMessage());
+    private void check(CommandLine command, String name) {
+        if (topicOffset == null ? offset == null : segment != null) {
+            throw new CommandLine.ParameterException(
+                    command, "fetch requires either SEGMENT and OFFSET, or --offset N");
         }
+        if (topicOffset != null) {
+            Limits.check(command, "--offset", topicOffset, 0, Long.MAX_VALUE);
+            return;
+        }
+        try {
+            new Command.Fetch(name, segment, offset);
+        } catch (IllegalArgumentException outOfRange) {
+            throw new CommandLine.ParameterException(command, outOfRange.getMessage());
+        }
+    }
+
+    private void fetchRecord(ServerConnection connection, String name) {
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        partitions.requireOne(position());
+        Place place =
+                topicOffset == null
+                        ? new Place(segment, offset)
+                        : ServerConnection.await(connection.client().locate(name, topicOffset));
+        var calls =
+                new RetryingCalls(connection).forTopic(TopicPartitions.idIn(partitions.state()));
+        List<EntryLine> found = new TimedEntries(calls, name, place, 1).read();
+        if (found.isEmpty() || !place.equals(found.get(0).place())) {
+            // A read skips removed entries, whereas FETCH fails with the reason.
+            connection.call(new Command.Fetch(name, place.segment(), place.offset()));
+            noteEmpty(name);
+            return;
+        }
+        output.print(root, found.get(0));
+        root.flush();
+        root.note("next offset: " + ((topicOffset == null ? offset : topicOffset) + 1));
+    }
+
+    private String position() {
+        return topicOffset == null ? segment + ":" + offset : "offset " + topicOffset;
+    }
+
+    private void noteEmpty(String name) {
+        root.note("EMPTY: " + name + " has no entry at " + position());
     }
 }

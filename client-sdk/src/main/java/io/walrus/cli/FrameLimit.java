@@ -6,7 +6,9 @@ import io.walrus.client.DeadLetter;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,7 +47,8 @@ record FrameLimit(int bytesMax, int marginBytes) {
      *
      * @throws IllegalArgumentException if it is too large
      */
-    void check(String topic, Buffer entry) {
+    void check(String topic, TopicRecord record) {
+        Buffer entry = record.isPlain() ? record.payload() : RecordFormat.encode(record);
         if (entry.length() <= batchBytesMax()) {
             return;
         }
@@ -54,7 +57,9 @@ record FrameLimit(int bytesMax, int marginBytes) {
                         ? CommandWriter.bodyBytesMax(
                                 new Command.AppendNumbered(topic, 1, 0, 0, List.of(entry)))
                         : Math.max(
-                                withoutLetterHeaders(entry).length(),
+                                entry.length()
+                                        - record.payload().length()
+                                        + withoutLetterHeaders(record.payload()).length(),
                                 entry.length() + HEADER_BYTES_MAX - marginBytes);
         if (needed > bytesMax) {
             throw new IllegalArgumentException(

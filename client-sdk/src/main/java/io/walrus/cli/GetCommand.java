@@ -1,12 +1,18 @@
 package io.walrus.cli;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,6 +29,7 @@ import picocli.CommandLine.Spec;
 final class GetCommand implements Runnable {
 
     private static final int PIPELINED_MAX = 64;
+    private static final int RECORD_BYTES_MAX = 1 << 20;
     private static final int WAIT_MILLIS_MAX = 5_000;
     private static final long POLL_MILLIS_MIN = 10;
     private static final long POLL_MILLIS_MAX = 500;
@@ -31,8 +38,11 @@ final class GetCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
 
-    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Option(
@@ -54,15 +64,20 @@ final class GetCommand implements Runnable {
             description = "With --follow, stop when no entry has arrived for this long.")
     private Duration untilIdle;
 
+    /** The partition that is asked first for records, so that none of them starves. */
+    private int turn;
+
     private boolean serverCanWait;
     private long idleMillis;
     private long pollMillis;
 
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = partition.select(spec.commandLine(), topic);
+        output.check(spec.commandLine());
         long wanted = wanted();
         ServerConnection connection = root.connect(spec.commandLine(), server);
+        turn = ThreadLocalRandom.current().nextInt(Partition.COUNT_MAX);
         serverCanWait = true;
         idleMillis = 0;
         pollMillis = POLL_MILLIS_MIN;
@@ -70,7 +85,10 @@ final class GetCommand implements Runnable {
         int batch = isFollowing ? 1 : PIPELINED_MAX;
         while (printed < wanted) {
             int asked = (int) Math.min(batch, wanted - printed);
-            int taken = take(connection, name, asked);
+            int taken =
+                    output.needsRecords()
+                            ? takeRecords(connection, name, asked)
+                            : take(connection, name, asked);
             printed += taken;
             if (taken > 0) {
                 idleMillis = 0;
@@ -121,7 +139,7 @@ final class GetCommand implements Runnable {
             try {
                 Reply reply = ServerConnection.await(future);
                 if (reply instanceof Reply.OkPayload entry) {
-                    root.writeEntry(entry.payload(), output.separator());
+                    output.print(root, entry.payload());
                     taken++;
                 } else if (reply instanceof Reply.Err err && failure == null) {
                     failure = ServerConnection.refused(err);
@@ -133,6 +151,35 @@ final class GetCommand implements Runnable {
         root.flush();
         if (failure != null) {
             throw failure;
+        }
+        return taken;
+    }
+
+    /** Takes from the partitions in turn, until there are enough entries or all are empty. */
+    private int takeRecords(ServerConnection connection, String name, int asked) {
+        List<String> names = TopicPartitions.of(connection, name).names();
+        int taken = 0;
+        for (int empty = 0; taken < asked && empty < names.size(); ) {
+            turn = (turn + 1) % names.size();
+            String next = names.get(turn);
+            Reply reply =
+                    connection.call(new RecordCommand.Get(next, asked - taken, RECORD_BYTES_MAX));
+            if (!(reply instanceof Reply.Batch batch) || batch.entries().isEmpty()) {
+                empty++;
+                continue;
+            }
+            long offset = batch.nextOffset() - batch.entries().size();
+            for (Buffer entry : batch.entries()) {
+                output.print(
+                        root,
+                        EntryLine.of(
+                                new Place(batch.nextSegment(), offset++),
+                                StoredRecord.decode(entry),
+                                TopicPartitions.numberIn(next)));
+            }
+            root.flush();
+            taken += batch.entries().size();
+            empty = 0;
         }
         return taken;
     }
@@ -151,6 +198,10 @@ final class GetCommand implements Runnable {
             Reply reply = connection.ask(new Command.Wait(name, 0, 0, waitMillis));
             if (!(reply instanceof Reply.Err err)) {
                 idleMillis += reply instanceof Reply.Empty ? waitMillis : 0;
+                return true;
+            }
+            if (Partition.countInRefusal(err.code(), err.message()).isPresent()) {
+                // The topic gained partitions during the wait; the next one covers them.
                 return true;
             }
             if (!isWaitMissing(err.code())) {

@@ -5,6 +5,8 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,7 +30,7 @@ final class GroupCreateCommand implements Runnable {
             names = "--from",
             paramLabel = "PLACE",
             description =
-                    "Where a new group starts: SEGMENT:OFFSET, beginning, end, or a time such as"
+                    "Where a new group starts: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as"
                             + " -1h. An existing group cannot be moved. Default: beginning.")
     private String from;
 
@@ -60,9 +62,21 @@ final class GroupCreateCommand implements Runnable {
         group.check(command);
         PlaceParser place = PlaceParser.parse(command, "--from", from == null ? "beginning" : from);
         ServerConnection connection = parent.root().connect(command, server);
-        Place start = place.in(connection.client(), group.topic());
-        String outcome = from == null ? "OK" : checkStart(connection, start, place.isFixed());
-        var options = new TopicGroupOptions().setStart(start).setOrderedByKey(isByKey);
+        Map<String, Place> starts = new LinkedHashMap<>();
+        String outcome = "OK";
+        if (from == null) {
+            starts.put(group.topic(), Place.FIRST);
+        } else {
+            TopicPartitions partitions = TopicPartitions.of(connection, group.topic());
+            place.checkAppliesTo(partitions);
+            for (String partition : partitions.names()) {
+                Place start = place.in(connection.client(), partition);
+                String checked = checkStart(connection, partition, start, place.isFixed());
+                outcome = outcome.equals("OK") ? checked : outcome;
+                starts.put(partition, start);
+            }
+        }
+        var options = new TopicGroupOptions().setOrderedByKey(isByKey);
         if (deliveries != null) {
             options.setDeliveriesMax(deliveries);
         }
@@ -70,7 +84,13 @@ final class GroupCreateCommand implements Runnable {
             options.setDeadLetters(deadLetters);
         }
         try {
-            ServerConnection.await(group.in(connection).create(options));
+            starts.forEach(
+                    (partition, start) ->
+                            ServerConnection.await(
+                                    connection
+                                            .client()
+                                            .group(partition, group.name())
+                                            .create(options.setStart(start))));
         } catch (IllegalArgumentException illegal) {
             throw new CommandLine.ParameterException(command, illegal.getMessage());
         }
@@ -81,8 +101,9 @@ final class GroupCreateCommand implements Runnable {
      * Returns what to print on success. An existing group cannot be moved, but scripts repeat the
      * command that created it. So the command fails only if it cannot be such a repetition.
      */
-    private String checkStart(ServerConnection connection, Place start, boolean isFixed) {
-        var question = new GroupCommand.State(group.topic(), group.name());
+    private String checkStart(
+            ServerConnection connection, String partition, Place start, boolean isFixed) {
+        var question = new GroupCommand.State(partition, group.name());
         Reply reply = connection.ask(question);
         if (reply instanceof Reply.Err err) {
             return switch (err.code()) {
@@ -96,6 +117,7 @@ final class GroupCreateCommand implements Runnable {
         }
         var state = new JsonObject(((Reply.Json) reply).text());
         var position = new Place(state.getInteger("segment"), state.getLong("offset"));
+        String where = position + (partition.equals(group.topic()) ? "" : " in " + partition);
         String cure =
                 "To apply --from, discard the group's progress with 'walrus group delete %s %s --yes' and repeat this command"
                         .formatted(group.topic(), group.name());
@@ -104,10 +126,10 @@ final class GroupCreateCommand implements Runnable {
                     ExitCode.REFUSED,
                     ("%s already exists and is at %s, and --from %s cannot move it, so nothing was changed."
                                     + " %s. To change only its settings, omit --from")
-                            .formatted(group, position, from, cure));
+                            .formatted(group, where, from, cure));
         }
         return "warning: --from %s was not applied, because %s already exists; it stays at %s. %s"
-                .formatted(from, group, position, cure);
+                .formatted(from, group, where, cure);
     }
 
     /** It is unknown which place {@code end} or a time meant when the group was created. */

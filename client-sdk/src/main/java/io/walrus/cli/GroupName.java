@@ -8,7 +8,10 @@ import picocli.CommandLine.Parameters;
 /** The topic and the group that a command is about. */
 final class GroupName {
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(index = "1", paramLabel = "GROUP", description = "The name of the group.")
@@ -22,9 +25,15 @@ final class GroupName {
         return name;
     }
 
+    /** Narrows the topic to the partition that the option selects, if it is given. */
+    GroupName select(CommandLine command, PartitionOption partition) {
+        topic = partition.select(command, topic);
+        return this;
+    }
+
     /** Checks both before anything is sent. */
     GroupName check(CommandLine command) {
-        WalrusCommand.topic(command, topic);
+        topic = WalrusCommand.topicOrPartition(command, topic);
         try {
             new GroupCommand.State(topic, name);
         } catch (IllegalArgumentException illegal) {

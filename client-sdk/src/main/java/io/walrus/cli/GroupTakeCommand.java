@@ -48,12 +48,17 @@ final class GroupTakeCommand implements Runnable {
     private boolean isGivenBack;
 
     @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
 
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
-        group.check(command);
+        group.select(command, partition).check(command);
+        output.check(command);
         ServerConnection connection = parent.root().connect(command, server);
+        boolean isPartitioned =
+                output.needsRecords()
+                        && TopicPartitions.of(connection, group.topic()).showsPartition();
         TopicGroup workers = group.in(connection);
         List<TakenEntry> taken;
         try {
@@ -70,7 +75,7 @@ final class GroupTakeCommand implements Runnable {
             parent.root().note("EMPTY: no entries are available for " + group);
             return;
         }
-        taken.forEach(entry -> parent.root().writeEntry(entry.payload(), output.separator()));
+        taken.forEach(entry -> output.print(parent.root(), entry, isPartitioned));
         parent.root().flush();
         if (isGivenBack) {
             ServerConnection.await(workers.giveBack(taken, 0, "by hand"));

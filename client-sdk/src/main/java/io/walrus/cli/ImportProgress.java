@@ -1,6 +1,7 @@
 package io.walrus.cli;
 
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -23,7 +26,8 @@ import java.util.UUID;
  * @param entries in these lines
  * @param checksum of these lines
  * @param sent entries in the batch behind them, which may be stored or not; 0: none was sent
- * @param segment the one that got the last entry before: what was sent is there, behind it, or lost
+ * @param routing how that batch was split among the partitions
+ * @param positions for partition 0, and for every other partition that entries were sent to
  */
 record ImportProgress(
         String topic,
@@ -33,28 +37,65 @@ record ImportProgress(
         long entries,
         long checksum,
         int sent,
-        int segment) {
+        ImportRouting routing,
+        Map<Integer, Position> positions) {
 
-    static ImportProgress start(String topic, long topicId, int segment) {
+    /**
+     * The progress within one partition.
+     *
+     * @param entries how many are stored, which is the sequence number of the next
+     * @param segment the first segment that may hold the entries that were sent last
+     */
+    record Position(long entries, int segment) {}
+
+    static ImportProgress start(String topic, long topicId, ImportRouting routing, int segment) {
         long producer = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
-        return new ImportProgress(topic, topicId, producer, 0, 0, 0, 0, segment);
+        return new ImportProgress(
+                topic, topicId, producer, 0, 0, 0, 0, routing, Map.of(0, new Position(0, segment)));
     }
 
     /** Before a batch is sent. */
-    ImportProgress sending(int count) {
+    ImportProgress sending(int count, ImportRouting split, Map<Integer, Position> before) {
         return new ImportProgress(
-                topic, topicId, producer, lines, entries, checksum, count, segment);
+                topic,
+                topicId,
+                producer,
+                lines,
+                entries,
+                checksum,
+                count,
+                split,
+                Map.copyOf(before));
     }
 
     /** After it was stored. */
-    ImportProgress stored(long linesNow, long checksumNow, int segmentNow) {
+    ImportProgress stored(long linesNow, long checksumNow, Map<Integer, Position> after) {
         return new ImportProgress(
-                topic, topicId, producer, linesNow, entries + sent, checksumNow, 0, segmentNow);
+                topic,
+                topicId,
+                producer,
+                linesNow,
+                entries + sent,
+                checksumNow,
+                0,
+                routing,
+                Map.copyOf(after));
     }
 
+    /** A file of an earlier release has only the segment of partition 0. */
     static ImportProgress read(Path file) throws IOException {
         try {
             JsonObject json = new JsonObject(Files.readString(file));
+            var positions = new HashMap<Integer, Position>();
+            long inFirst = json.getLong("entries");
+            for (Object element : json.getJsonArray("others", new JsonArray())) {
+                var other = (JsonObject) element;
+                positions.put(
+                        other.getInteger("partition"),
+                        new Position(other.getLong("entries"), other.getInteger("segment")));
+                inFirst -= other.getLong("entries");
+            }
+            positions.put(0, new Position(inFirst, json.getInteger("segment")));
             return new ImportProgress(
                     json.getString("topic"),
                     json.getLong("topicId"),
@@ -63,7 +104,10 @@ record ImportProgress(
                     json.getLong("entries"),
                     json.getLong("checksum"),
                     json.getInteger("sent"),
-                    json.getInteger("segment"));
+                    new ImportRouting(
+                            Math.max(1, json.getInteger("partitions", 1)),
+                            json.getBoolean("repartitions", false)),
+                    positions);
         } catch (DecodeException | ClassCastException | NullPointerException strange) {
             throw new CliFailure(
                     ExitCode.USAGE,
@@ -74,6 +118,17 @@ record ImportProgress(
 
     /** Returns when it is on the disk. */
     void write(Path file) throws IOException {
+        var others = new JsonArray();
+        positions.forEach(
+                (partition, position) -> {
+                    if (partition > 0) {
+                        others.add(
+                                new JsonObject()
+                                        .put("partition", partition)
+                                        .put("entries", position.entries())
+                                        .put("segment", position.segment()));
+                    }
+                });
         JsonObject json =
                 new JsonObject()
                         .put("topic", topic)
@@ -83,7 +138,10 @@ record ImportProgress(
                         .put("entries", entries)
                         .put("checksum", checksum)
                         .put("sent", sent)
-                        .put("segment", segment);
+                        .put("segment", positions.get(0).segment())
+                        .put("partitions", routing.partitions())
+                        .put("repartitions", routing.repartitions())
+                        .put("others", others);
         Path next = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel channel =
                 FileChannel.open(

@@ -22,13 +22,13 @@ final class KeepOptions {
             names = "--keep-bytes",
             paramLabel = "SIZE",
             description =
-                    "Remove the oldest entries when a topic exceeds this size per replica, such as 10GiB.")
+                    "Remove the oldest entries when a partition exceeds this size per replica, such as 10GiB.")
     private String bytes;
 
     @Option(
             names = "--keep-entries",
             paramLabel = "N",
-            description = "Remove the oldest entries when a topic has more than N.")
+            description = "Remove the oldest entries when a partition has more than N.")
     private Long entries;
 
     @Option(

@@ -1,10 +1,11 @@
 package io.walrus.cli;
 
-import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lines that go out as one request: all of them become entries, or none. */
+/** Lines that go out as one request per partition: all of its lines become entries, or none. */
 final class LineBatch {
 
     /** Half of what a frame may hold by default, so that a batch and its head fit. */
@@ -13,29 +14,34 @@ final class LineBatch {
     private static final int HEAD_BYTES = 4;
 
     private final long firstLine;
-    private final List<Buffer> lines = new ArrayList<>();
+    private final List<TopicRecord> lines = new ArrayList<>();
     private int bytes;
+    private long textBytes;
 
     LineBatch(long firstLine) {
         this.firstLine = firstLine;
     }
 
-    void add(byte[] line) {
-        lines.add(Buffer.buffer(line));
-        bytes += HEAD_BYTES + line.length;
+    void add(TopicRecord line, int lineBytes) {
+        lines.add(line);
+        bytes += bytesOf(line);
+        textBytes += lineBytes + 1;
+    }
+
+    private static int bytesOf(TopicRecord line) {
+        return HEAD_BYTES + (line.isPlain() ? line.payload() : RecordFormat.encode(line)).length();
     }
 
     /** Whether another line fits; a single line always does. */
-    boolean hasRoomFor(byte[] line, int linesMax) {
-        return lines.isEmpty()
-                || lines.size() < linesMax && bytes + HEAD_BYTES + line.length <= BYTES_MAX;
+    boolean hasRoomFor(TopicRecord line, int linesMax) {
+        return lines.isEmpty() || lines.size() < linesMax && bytes + bytesOf(line) <= BYTES_MAX;
     }
 
     long firstLine() {
         return firstLine;
     }
 
-    List<Buffer> lines() {
+    List<TopicRecord> lines() {
         return lines;
     }
 
@@ -50,6 +56,6 @@ final class LineBatch {
 
     /** What the lines weighed where they came from, each with its newline. */
     long textBytes() {
-        return bytes - (HEAD_BYTES - 1L) * lines.size();
+        return textBytes;
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.cli;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
+import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 
@@ -52,15 +53,23 @@ final class LinePutter {
      * Sends every line and waits for the last reply; throws {@link CliFailure} if one was not
      * acknowledged.
      */
-    void putAll(LineSource source) throws IOException {
+    void putAll(LineSource source, RecordOptions options) throws IOException {
+        String invalid = null;
         try {
             LineBatch batch = new LineBatch(1);
             for (byte[] line = source.next(); line != null && !hasFailed(); line = source.next()) {
-                if (!batch.hasRoomFor(line, batchMax)) {
+                TopicRecord record;
+                try {
+                    record = options.record(line);
+                } catch (IllegalArgumentException wrong) {
+                    invalid = wrong.getMessage();
+                    break;
+                }
+                if (!batch.hasRoomFor(record, batchMax)) {
                     put(batch);
                     batch = new LineBatch(source.lineNumber());
                 }
-                batch.add(line);
+                batch.add(record, line.length);
                 // Lines that have been read already share a request; none waits for a further one.
                 if (batch.size() == batchMax || !source.hasMoreNow()) {
                     put(batch);
@@ -77,6 +86,10 @@ final class LinePutter {
             if (failure != null) {
                 throw CliFailure.of(account() + "; line " + failedLine + ": ", failure);
             }
+        }
+        if (invalid != null) {
+            throw new CliFailure(
+                    ExitCode.REFUSED, account() + "; line " + source.lineNumber() + ": " + invalid);
         }
     }
 
@@ -106,9 +119,10 @@ final class LinePutter {
     }
 
     private Future<?> send(LineBatch batch) {
-        return batch.size() == 1
-                ? client.put(topic, batch.lines().get(0))
-                : client.appendBatch(topic, batch.lines());
+        TopicRecord first = batch.lines().get(0);
+        return batch.size() == 1 && first.isPlain()
+                ? client.put(topic, first.payload())
+                : client.appendRecords(topic, batch.lines());
     }
 
     private synchronized void settle(LineBatch batch, Throwable cause) {

@@ -1,9 +1,11 @@
 package io.walrus.cli;
 
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
 import java.util.List;
 
 /**
@@ -46,7 +48,7 @@ final class NumberedAppends {
      * @param from the first segment that may have it already
      * @return the segment that has it
      */
-    int append(long producer, long sequence, List<Buffer> entries, int from) {
+    int append(long producer, long sequence, List<TopicRecord> records, int from) {
         int unsearched = from;
         long topicBefore = topicId;
         RetryingCalls pinned = calls.forTopic(topicId);
@@ -59,10 +61,7 @@ final class NumberedAppends {
                 }
             }
             // The open segment stores the same numbers once, however often they are sent.
-            Reply reply =
-                    pinned.tryOnce(
-                            new Command.AppendNumbered(
-                                    topic, openSegment, producer, sequence, entries));
+            Reply reply = pinned.tryOnce(request(producer, sequence, records));
             if (reply instanceof Reply.Place place) {
                 return place.segment();
             }
@@ -74,5 +73,22 @@ final class NumberedAppends {
                         topic + " was deleted and recreated while this command was running");
             }
         }
+    }
+
+    /** Plain entries use the request that every release understands. */
+    private Command.OnTopic request(long producer, long sequence, List<TopicRecord> records) {
+        return records.stream().allMatch(TopicRecord::isPlain)
+                ? new Command.AppendNumbered(
+                        topic,
+                        openSegment,
+                        producer,
+                        sequence,
+                        records.stream().map(TopicRecord::payload).toList())
+                : new RecordCommand.Append(
+                        topic,
+                        openSegment,
+                        producer,
+                        sequence,
+                        records.stream().map(RecordFormat::encode).toList());
     }
 }

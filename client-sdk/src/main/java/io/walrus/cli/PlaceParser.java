@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import java.time.Clock;
@@ -8,83 +9,126 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
  * A place as a person writes it: {@code beginning}, {@code end} or what Kafka's tools call them,
- * {@code SEGMENT:OFFSET}, or a time as {@link TimeParser} reads it.
+ * {@code SEGMENT:OFFSET}, a topic offset as {@code offset:N}, or a time as {@link TimeParser} reads
+ * it.
  */
 final class PlaceParser {
 
     private static final Pattern NUMBERS = Pattern.compile("([0-9]{1,9}):([0-9]{1,18})");
+    private static final Pattern TOPIC_OFFSET = Pattern.compile("offset[:=]([0-9]{1,18})");
 
-    private final Place named;
-    private final Instant time;
+    private final @Nullable Place named;
+    private final @Nullable Instant time;
+    private final @Nullable Long topicOffset;
 
-    private PlaceParser(Place named, Instant time) {
+    /** The text of a place that has a meaning only within one partition. */
+    private final @Nullable String local;
+
+    private PlaceParser(
+            @Nullable Place named,
+            @Nullable Instant time,
+            @Nullable Long topicOffset,
+            @Nullable String local) {
         this.named = named;
         this.time = time;
+        this.topicOffset = topicOffset;
+        this.local = local;
     }
 
     /** What the text says; anything else is a usage error that names the option or parameter. */
     static PlaceParser parse(CommandLine command, String name, String text) {
-        switch (text.strip().toLowerCase(Locale.ROOT)) {
+        String word = text.strip().toLowerCase(Locale.ROOT);
+        switch (word) {
             case "end", "latest", "now" -> {
-                return new PlaceParser(null, null);
+                return new PlaceParser(null, null, null, null);
             }
             case "beginning", "start", "earliest" -> {
-                return new PlaceParser(Place.FIRST, null);
+                return new PlaceParser(Place.FIRST, null, null, null);
             }
             default -> {
                 // a place in numbers, or a time
             }
         }
+        Matcher offset = TOPIC_OFFSET.matcher(word);
+        if (offset.matches()) {
+            return new PlaceParser(null, null, Long.parseLong(offset.group(1)), text);
+        }
         Optional<Instant> time = TimeParser.parse(text, Clock.systemDefaultZone());
         if (time.isPresent()) {
-            return new PlaceParser(null, time.get());
+            return new PlaceParser(null, time.get(), null, null);
         }
         Matcher numbers = NUMBERS.matcher(text);
         if (!numbers.matches() || Integer.parseInt(numbers.group(1)) == 0) {
             throw new CommandLine.ParameterException(
                     command,
                     name
-                            + " must be beginning, end, SEGMENT:OFFSET such as 1:0, or a time such as -10m,"
+                            + " must be beginning, end, SEGMENT:OFFSET such as 1:0, offset:N, or a time such as -10m,"
                             + " '2026-03-01 12:30', 12:30:00 or 2026-03-01T12:30:00Z, got '"
                             + text
                             + "'"
-                            + (text.matches("-[0-9]+")
-                                    ? "; -n "
-                                            + text.substring(1)
-                                            + " shows that many entries from the end"
-                                    : ""));
+                            + hint(text));
         }
         return new PlaceParser(
                 new Place(Integer.parseInt(numbers.group(1)), Long.parseLong(numbers.group(2))),
-                null);
+                null,
+                null,
+                text);
+    }
+
+    private static String hint(String text) {
+        if (text.matches("-[0-9]+")) {
+            return "; -n " + text.substring(1) + " shows that many entries from the end";
+        }
+        return text.matches("[0-9]+") ? "; for a topic offset, write offset:" + text : "";
     }
 
     /** Whether the text means the same place whenever it is used, unlike {@code end} or a time. */
     boolean isFixed() {
-        return named != null;
+        return named != null || topicOffset != null;
     }
 
     boolean isEnd() {
-        return named == null && time == null;
+        return !isFixed() && time == null;
+    }
+
+    /** Fails if this is a position within one partition, but the name stands for several. */
+    void checkAppliesTo(TopicPartitions partitions) {
+        if (local != null) {
+            partitions.requireOne(local);
+        }
     }
 
     /**
      * The id of the topic in which {@link #in} is about to look the place up; 0 for a place that is
      * given literally.
      */
-    long topicId(ServerConnection connection, String topic) {
-        return named == null ? connection.topicId(topic) : 0;
+    long topicId(JsonObject state) {
+        return named == null ? TopicPartitions.idIn(state) : 0;
     }
 
-    /** The place in a topic; its end, or a time, is asked for. */
+    /** The place in one partition. An end, a time or a topic offset is looked up. */
     Place in(WalrusClient client, String topic) {
         if (time != null) {
             return ServerConnection.await(client.placeAt(topic, time));
         }
+        if (topicOffset != null) {
+            return ServerConnection.await(client.locate(topic, topicOffset));
+        }
         return isEnd() ? ServerConnection.await(client.end(topic)) : named;
+    }
+
+    /** The topic offset of the place in one partition. */
+    long offsetIn(WalrusClient client, String topic) {
+        if (topicOffset != null) {
+            return topicOffset;
+        }
+        return Place.FIRST.equals(named)
+                ? 0
+                : ServerConnection.await(client.topicOffset(topic, in(client, topic)));
     }
 }

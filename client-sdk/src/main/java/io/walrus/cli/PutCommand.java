@@ -1,14 +1,18 @@
 package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -30,6 +34,7 @@ import picocli.CommandLine.Spec;
             "",
             "A line ends with \\n or \\r\\n, which is not stored. An empty line becomes an empty entry.",
             "A byte-order mark is dropped, and UTF-16 input that starts with one is converted to UTF-8.",
+            "In a partitioned topic, an entry goes to the partition of its key. Entries without a key are spread over all partitions.",
         })
 final class PutCommand implements Runnable {
 
@@ -41,8 +46,13 @@ final class PutCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
     @Mixin private InputOptions input;
+    @Mixin private RecordOptions options;
+    @Mixin private PartitionOption partition;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(
@@ -59,7 +69,8 @@ final class PutCommand implements Runnable {
     @Option(
             names = "--batch",
             paramLabel = "N",
-            description = "Send up to N available lines as one atomic request. Default: 1.")
+            description =
+                    "Send up to N available lines as one request, which is atomic within each partition. Default: 1.")
     private Integer batch;
 
     @Option(
@@ -68,34 +79,43 @@ final class PutCommand implements Runnable {
             description = "Send at most N lines per second. Default: unlimited.")
     private Integer rate;
 
-    @Option(
-            names = "--key",
-            paramLabel = "KEY",
-            description =
-                    "The key of a single entry, such as an order ID. Groups created"
-                            + " with --by-key deliver each key's entries in order.")
-    private String key;
-
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        if ((data == null) == (file == null)) {
+        String name = partition.select(spec.commandLine(), topic);
+        if (options.isNull() && isArgument() && data != null) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--null stores no value; omit DATA");
+        }
+        if (data != null ? file != null : file == null && !options.isNull()) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
                     "put requires exactly one of DATA, - (standard input) or --file FILE");
         }
         checkLineOptions();
+        checkNotDamaged(options.typedText());
         if (file != null) {
             putFile(name);
-        } else if (data.equals(STANDARD_INPUT)) {
+        } else if (STANDARD_INPUT.equals(data)) {
             putAll(name, root.streams().in(), PutProgress.UNKNOWN_BYTES, "standard input");
         } else {
-            putOne(root, root.connect(spec.commandLine(), server), name, entry(dataBytes()));
+            putOne(
+                    root,
+                    root.connect(spec.commandLine(), server),
+                    name,
+                    options.record(dataBytes()));
+        }
+        if (options.hasEnvelope() && root.streams().errIsTerminal()) {
+            root.note(
+                    "note: --key stores the key inside the value, as a line of JSON. Use --record-key to store it beside the value, where Kafka clients see it.");
         }
     }
 
+    private boolean isArgument() {
+        return file == null && !STANDARD_INPUT.equals(data);
+    }
+
     private void checkLineOptions() {
-        boolean isArgument = data != null && !data.equals(STANDARD_INPUT);
+        boolean isArgument = isArgument();
         if ((batch != null || rate != null) && (isArgument || input.isWhole())) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
@@ -107,31 +127,31 @@ final class PutCommand implements Runnable {
                     "--whole, --separator, --encoding and --raw apply only to standard input"
                             + " (-) and --file; DATA is always stored unchanged as one entry");
         }
-        if (key != null && !isArgument && !input.isWhole()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "--key applies only to a single entry; pass DATA or use --whole");
-        }
+        options.check(spec.commandLine(), isArgument || input.isWhole());
         input.check(spec.commandLine());
         Limits.check(spec.commandLine(), "--batch", batch == null ? 1 : batch, 1, BATCH_MAX);
         Limits.check(spec.commandLine(), "--rate", rate == null ? 1 : rate, 1, Integer.MAX_VALUE);
     }
 
     static void putOne(
-            WalrusCommand root, ServerConnection connection, String topic, Buffer payload) {
-        connection.call(new Command.Put(topic, payload));
+            WalrusCommand root, ServerConnection connection, String topic, TopicRecord record) {
+        ServerConnection.await(
+                record.isPlain()
+                        ? connection.client().put(topic, record.payload())
+                        : connection.client().appendRecord(topic, record).mapEmpty());
         root.note("OK");
     }
 
-    private Buffer entry(byte[] bytes) {
-        Buffer payload = Buffer.buffer(bytes);
-        return key == null ? payload : new KeyedEntry(key, payload).write();
+    private byte[] dataBytes() {
+        String text = data == null ? "" : data;
+        checkNotDamaged(text);
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private byte[] dataBytes() {
+    private void checkNotDamaged(String argument) {
         boolean isDamaged =
                 !root.streams().argumentCharset().equals(StandardCharsets.UTF_8)
-                        && data.indexOf(REPLACEMENT) >= 0;
+                        && argument.indexOf(REPLACEMENT) >= 0;
         if (isDamaged) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
@@ -140,7 +160,6 @@ final class PutCommand implements Runnable {
                             + ") cannot represent this argument; set LC_ALL=C.UTF-8, or read the"
                             + " entry from standard input with 'walrus put TOPIC -'");
         }
-        return data.getBytes(StandardCharsets.UTF_8);
     }
 
     private void putFile(String name) {
@@ -171,8 +190,13 @@ final class PutCommand implements Runnable {
 
     private void putWhole(ServerConnection connection, String name, InputStream in, String source) {
         Buffer bytes = read(in, connection.frameLimit().bytesMax(), source);
-        Buffer entry = entry(bytes.getBytes());
-        if (connection.frameLimit().admits(new Command.Put(name, entry))) {
+        TopicRecord entry = options.record(bytes.getBytes());
+        Command request =
+                entry.isPlain()
+                        ? new Command.Put(name, entry.payload())
+                        : new RecordCommand.Append(
+                                name, 0, 0, 0, List.of(RecordFormat.encode(entry)));
+        if (CommandWriter.bodyBytesMax(request) <= connection.frameLimit().bytesMax()) {
             putOne(root, connection, name, entry);
             return;
         }
@@ -186,7 +210,7 @@ final class PutCommand implements Runnable {
                             .formatted(source, limit.bytesMax()));
         }
         try (ServerConnection wider = connection.withLimit(limit)) {
-            putOne(root, wider, name, entry(bytes.getBytes()));
+            putOne(root, wider, name, options.record(bytes.getBytes()));
         }
     }
 
@@ -213,7 +237,7 @@ final class PutCommand implements Runnable {
                             connection.client(), name, progress, batch == null ? 1 : batch, pace());
             var atSignal = new ShutdownHook(() -> root.note(putter.account()), 0);
             try {
-                putter.putAll(input.lines(in, root::note));
+                putter.putAll(input.lines(in, root::note), options);
             } catch (IOException failure) {
                 throw new CliFailure(
                         ExitCode.REFUSED,

@@ -22,7 +22,7 @@ final class RegisterCommand implements Runnable {
     @Parameters(
             paramLabel = "TOPIC",
             description =
-                    "The name of the topic: 1 to 128 characters from A-Z, a-z, 0-9, '.', '_' and '-'.")
+                    "The name of the topic: 1 to 249 characters from A-Z, a-z, 0-9, '.', '_' and '-'.")
     private String topic;
 
     @Override

@@ -1,7 +1,5 @@
 package io.walrus.cli;
 
-import io.vertx.core.buffer.Buffer;
-import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.TopicName;
 import io.walrus.text.Utf8Input;
 import java.io.IOException;
@@ -23,12 +21,13 @@ final class Repl {
     private static final String HELP =
             """
             register TOPIC              Create a topic.
-            put TOPIC [--key KEY] DATA  Append the rest of the line, without enclosing quotes.
+            put TOPIC [OPTION...] DATA  Append the rest of the line, without enclosing quotes.
+                                        Options: --record-key, --header, --delay and more.
             get TOPIC [-n N] [-f]       Consume the next entries.
             tail TOPIC [-n N] [-f]      Show the last entries without consuming them.
             fetch TOPIC SEGMENT OFFSET  Show the entry at a segment and offset.
             topic list                  List the topics.
-            topic create TOPIC          Create a topic. See also: topic delete.
+            topic create TOPIC          Create a topic. See also: topic partitions, trim, delete.
             topic describe TOPIC        Show a topic's segments and leaders as a table.
             state TOPIC                 Show a topic's segments and leaders as JSON.
             cursor list TOPIC           List the named cursors. See also: cursor commit.
@@ -117,18 +116,12 @@ final class Repl {
         CommandLine command = commands.getSubcommands().get("put");
         try {
             ReplPut put = ReplPut.of(line);
-            String topic = WalrusCommand.topic(command, put.topic());
-            Buffer payload = Buffer.buffer(put.payload().getBytes(charset));
-            if (put.key() != null) {
-                String key = new String(put.key().getBytes(charset), StandardCharsets.UTF_8);
-                payload = new KeyedEntry(key, payload).write();
-            }
-            PutCommand.putOne(root, root.connection(), topic, payload);
+            put.run(root, charset);
             put.optionInData(command.getCommandSpec().optionsMap().keySet())
                     .ifPresent(
                             option ->
                                     root.note(
-                                            "walrus: warning: %s was stored as part of the entry. At the prompt, the only option of put is --key, before the data. Quote the data if this was intended."
+                                            "walrus: warning: %s was stored as part of the entry. At the prompt, put accepts only the options for keys, headers, times, nulls and partitions, before the data. Quote the data if this was intended."
                                                     .formatted(option)));
             return ExitCode.OK;
         } catch (CliFailure failure) {

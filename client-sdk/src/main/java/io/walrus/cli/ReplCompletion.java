@@ -31,7 +31,14 @@ final class ReplCompletion {
     Collection<String> candidates(List<String> before, String begun) {
         CommandLine command = commands;
         int parameter = 0;
+        OptionSpec awaitingValue = null;
         for (String word : before) {
+            if (awaitingValue != null) {
+                awaitingValue = null;
+                continue;
+            }
+            OptionSpec option = command.getCommandSpec().optionsMap().get(word);
+            awaitingValue = option != null && option.arity().min() > 0 ? option : null;
             CommandLine subcommand =
                     parameter == 0
                             ? command.getSubcommands().get(word.toLowerCase(Locale.ROOT))
@@ -41,6 +48,9 @@ final class ReplCompletion {
             } else if (!word.startsWith("-")) {
                 parameter++;
             }
+        }
+        if (awaitingValue != null) {
+            return values(awaitingValue);
         }
         if (begun.startsWith("-")) {
             return options(command.getCommandSpec());
@@ -54,6 +64,15 @@ final class ReplCompletion {
             candidates.addAll(topics.get());
         }
         return candidates;
+    }
+
+    private static List<String> values(OptionSpec option) {
+        List<String> values = new ArrayList<>();
+        if (option.completionCandidates() != null) {
+            option.completionCandidates()
+                    .forEach(value -> values.add(value.toLowerCase(Locale.ROOT)));
+        }
+        return values;
     }
 
     private static List<String> options(CommandSpec command) {

@@ -35,10 +35,6 @@ final class RetentionChange {
         return StateTable.parse((Reply.Json) connection.call(question));
     }
 
-    Retention ruleOf(String topic) {
-        return ruleIn(ask(new Command.State(topic)));
-    }
-
     Retention clusterRule() {
         return ruleIn(ask(new Command.Metrics()));
     }
@@ -50,11 +46,12 @@ final class RetentionChange {
      * @param rule the rule that applies afterwards
      * @return sentences that describe the result
      */
-    String apply(String topic, Optional<Retention> own, Retention rule) {
+    String apply(TopicPartitions partitions, Optional<Retention> own, Retention rule) {
+        String topic = partitions.name();
         String kept =
                 topic
                         + " keeps "
-                        + RetentionText.kept(rule)
+                        + RetentionText.kept(rule, partitions.count())
                         + (own.isEmpty() ? " (the cluster's rule)" : "");
         if (rule.equals(Retention.EVERYTHING)) {
             connection.call(new Command.Keep(topic, own));
@@ -79,7 +76,9 @@ final class RetentionChange {
                             + ".");
         }
         connection.call(new Command.Keep(topic, own));
-        return kept + excess.map(known -> ". " + RetentionText.effect(rule, known)).orElse("");
+        return kept
+                + excess.map(known -> ". " + RetentionText.effect(rule, known, partitions.count()))
+                        .orElse("");
     }
 
     /**

@@ -31,6 +31,12 @@ final class RetentionText {
         return String.join(" or ", limits) + (rule.unread() ? ", and all unread entries" : "");
     }
 
+    /** Like {@link #kept(Retention)}, for a topic. A size or a count limits each partition. */
+    static String kept(Retention rule, int partitions) {
+        boolean isPerPartition = partitions > 1 && (rule.bytes() > 0 || rule.entries() > 0);
+        return kept(rule) + (isPerPartition ? " in each of its " + partitions + " partitions" : "");
+    }
+
     /** What a rule would remove, from a reply to EXCESS. */
     static String excess(JsonObject excess) {
         long segments = excess.getLong("segments", 0L);
@@ -46,7 +52,7 @@ final class RetentionText {
     }
 
     /** The effect of a rule that has just been set, from a reply to EXCESS. */
-    static String effect(Retention rule, JsonObject excess) {
+    static String effect(Retention rule, JsonObject excess, int partitions) {
         String removed =
                 excess.getLong("segments", 0L) == 0
                         ? "Nothing is removed now."
@@ -54,8 +60,8 @@ final class RetentionText {
         long entries = excess.getLong("kept_entries", 0L);
         long bytes = excess.getLong("kept_bytes", 0L);
         boolean isOver =
-                rule.entries() > 0 && entries > rule.entries()
-                        || rule.bytes() > 0 && bytes > rule.bytes();
+                rule.entries() > 0 && entries > (double) rule.entries() * partitions
+                        || rule.bytes() > 0 && bytes > (double) rule.bytes() * partitions;
         if (!isOver) {
             return removed;
         }

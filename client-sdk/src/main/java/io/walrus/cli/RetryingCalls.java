@@ -81,7 +81,15 @@ final class RetryingCalls {
         connection.pause(PAUSE_MILLIS);
     }
 
+    /** Whether the cluster refused a feature, which takes an upgrade rather than a retry. */
+    static boolean isNodeTooOld(Reply.Err err) {
+        return err.message().contains("NODE_TOO_OLD");
+    }
+
     private long patienceNanos(Reply.Err err) {
+        if (isNodeTooOld(err)) {
+            return -1;
+        }
         boolean isPassing =
                 unanswered != null
                         ? unanswered.mayRetry()

@@ -54,6 +54,16 @@ final class Separator {
         return true;
     }
 
+    /** The index at which this first occurs in a text, or -1. */
+    int indexIn(byte[] text) {
+        for (int end = bytes.length; end <= text.length; end++) {
+            if (ends(text, end)) {
+                return end - bytes.length;
+            }
+        }
+        return -1;
+    }
+
     /** How long the text is without this, which ends it. */
     int lengthBefore(byte[] text, int length) {
         int before = length - bytes.length;

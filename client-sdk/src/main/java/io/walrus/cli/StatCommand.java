@@ -1,6 +1,7 @@
 package io.walrus.cli;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Only entries that are visible to readers are counted. Each"
-                    + " sample sends two small requests per topic."
+                    + " sample sends two small requests per partition."
         })
 final class StatCommand implements Runnable {
 
@@ -75,7 +76,7 @@ final class StatCommand implements Runnable {
                     spec.commandLine(), "--every must be greater than 0");
         }
         for (String topic : topics == null ? List.<String>of() : topics) {
-            WalrusCommand.topic(spec.commandLine(), topic);
+            WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         }
     }
 
@@ -84,8 +85,13 @@ final class StatCommand implements Runnable {
         long entries = 0;
         long segments = 0;
         TreeSet<Integer> leaders = new TreeSet<>();
-        for (String name : names) {
-            TopicEnd end = TopicEnd.of(connection, name);
+        List<TopicEnd> ends = new ArrayList<>();
+        names.forEach(
+                name ->
+                        ends.addAll(
+                                TopicEnd.ofEach(connection, TopicPartitions.of(connection, name))
+                                        .values()));
+        for (TopicEnd end : ends) {
             entries += end.entries();
             segments += end.place().segment();
             if (end.leader() != null) {

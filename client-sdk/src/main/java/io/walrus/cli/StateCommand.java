@@ -19,7 +19,9 @@ final class StateCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Option(
@@ -31,7 +33,7 @@ final class StateCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         ServerConnection connection = root.connect(spec.commandLine(), server);
         StateTable.show(root, connection, name, format, false);
     }

@@ -21,25 +21,41 @@ final class StateTable {
     /**
      * Asks for the topic's state and shows it.
      *
-     * @param withReplicas whether a table also says who has each segment
+     * @param isDetailed whether to add the replicas of each segment to a table, and Kafka's groups
      */
     static void show(
             WalrusCommand root,
             ServerConnection connection,
             String topic,
             OutputFormat format,
-            boolean withReplicas) {
+            boolean isDetailed) {
         Reply.Json reply = (Reply.Json) connection.call(new Command.State(topic));
-        if (format == OutputFormat.JSON) {
+        if (format == OutputFormat.JSON && !reply.text().contains("\"partitions\"")) {
             root.writeLine(reply.text());
             return;
         }
-        JsonObject state = parse(reply);
-        TopicStates.addOpenEntries(connection, Map.of(topic, state));
-        if (!withReplicas) {
-            state.remove(REPLICAS);
+        var partitions = new TopicPartitions(topic, parse(reply));
+        Map<String, JsonObject> states = partitions.states(connection);
+        KafkaGroups kafka =
+                isDetailed
+                        ? KafkaGroups.of(connection, partitions, root::note)
+                        : new KafkaGroups(topic, Map.of());
+        if (format == OutputFormat.JSON) {
+            JsonObject json = partitions.state();
+            if (partitions.isSeveral()) {
+                json.put("partition_states", new JsonArray(List.copyOf(states.values())));
+            }
+            root.writeLine(
+                    (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json())).encode());
+            return;
         }
-        root.writeLine(table(state));
+        TopicStates.addOpenEntries(connection, states);
+        if (!isDetailed) {
+            states.values().forEach(state -> state.remove(REPLICAS));
+        }
+        root.writeLine(
+                table(List.copyOf(states.values()))
+                        + (kafka.isEmpty() ? "" : "\n\n" + kafka.table()));
     }
 
     /** The JSON object of a reply; anything else is reported as an error of the server. */
@@ -53,24 +69,29 @@ final class StateTable {
         }
     }
 
-    private static String table(JsonObject state) {
+    private static String table(List<JsonObject> partitions) {
+        boolean isPartitioned = partitions.size() > 1;
+        TextTable table = isPartitioned ? new TextTable().numbers("PARTITION") : new TextTable();
+        table.numbers("SEGMENT").words("STATE").numbers("LEADER").numbers("ENTRIES");
+        if (partitions.get(0).containsKey(REPLICAS)) {
+            table.words("REPLICAS").numbers("MISSING");
+        }
+        for (int k = 0; k < partitions.size(); k++) {
+            addRows(table, isPartitioned ? List.of(k) : List.of(), partitions.get(k));
+        }
+        return table.text();
+    }
+
+    private static void addRows(TextTable table, List<Object> firstCells, JsonObject state) {
         JsonObject leaders = state.getJsonObject("segment_leaders", new JsonObject());
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         JsonObject states = state.getJsonObject("segment_states", new JsonObject());
         JsonArray missing = state.getJsonArray("missing_segments", new JsonArray());
-        TextTable table =
-                new TextTable()
-                        .numbers("SEGMENT")
-                        .words("STATE")
-                        .numbers("LEADER")
-                        .numbers("ENTRIES");
-        if (state.containsKey(REPLICAS)) {
-            table.words("REPLICAS").numbers("MISSING");
-        }
+
         for (int segment : numbers(leaders, counts, state)) {
             String key = Integer.toString(segment);
             String known = counts.containsKey(key) ? "sealed" : "open";
-            List<Object> row = new ArrayList<>();
+            List<Object> row = new ArrayList<>(firstCells);
             row.add(segment);
             row.add(missing.contains(segment) ? "missing" : states.getString(key, known));
             row.add(leaders.getValue(key));
@@ -78,7 +99,6 @@ final class StateTable {
             addReplicas(row, state, key);
             table.row(row.toArray());
         }
-        return table.text();
     }
 
     /** Who has the segment, and how many replicas it lacks; an earlier release does not say. */

@@ -5,6 +5,9 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -19,7 +22,11 @@ import picocli.CommandLine.Spec;
         name = "tail",
         description =
                 "Show a topic's last entries, or read from a given place, without moving a cursor.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The entries that a partitioned topic already has are shown in the order of their append times."
+        })
 final class TailCommand implements Runnable {
 
     private static final long LAST = 10;
@@ -34,8 +41,11 @@ final class TailCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
 
-    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Option(
@@ -49,10 +59,16 @@ final class TailCommand implements Runnable {
             names = "--from",
             paramLabel = "PLACE",
             description =
-                    "Where to start: beginning, end (requires --follow), SEGMENT:OFFSET, or a time."
+                    "Where to start: beginning, end (requires --follow), SEGMENT:OFFSET, offset:N, or a time."
                             + " A time can be relative (-90s, -1h30m), today, Unix time in seconds, or a date"
                             + " such as '2026-03-01 12:30' or 2026-03-01T12:30:00Z. Times without a zone are local.")
     private String from;
+
+    @Option(
+            names = "--offset",
+            paramLabel = "N",
+            description = "Start at this topic offset. It is the same as --from offset:N.")
+    private Long topicOffset;
 
     @Option(
             names = {"-f", "--follow"},
@@ -66,72 +82,135 @@ final class TailCommand implements Runnable {
             description = "With --follow, stop when no entry has arrived for this long.")
     private Duration untilIdle;
 
-    @Option(
-            names = {"-o", "--output", "--format"},
-            paramLabel = "FORMAT",
-            defaultValue = "text",
-            description =
-                    "Output format: text (the entry's bytes, default), json (includes the segment and offset) or hex.")
-    private EntryFormat format;
-
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = partition.select(spec.commandLine(), topic);
         check();
+        String start = topicOffset == null ? from : "offset:" + topicOffset;
         PlaceParser word =
-                from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
+                start == null ? null : PlaceParser.parse(spec.commandLine(), "--from", start);
         if (word != null && word.isEnd() && !isFollowing) {
             throw usage(
                     "--from " + from + " requires --follow; omit --from to show the last entries");
         }
         ServerConnection connection = root.connect(spec.commandLine(), server);
         // Asked first, so that a missing topic or server is reported at once and not retried.
-        long topicId = connection.topicId(name);
-        TopicReaderOptions options =
-                new TopicReaderOptions()
-                        .setTopicId(topicId)
-                        .setStart(start(connection, name, word))
-                        .setEndingAtEnd(!isFollowing)
-                        .setRetriesMax(isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX);
-        long wanted = from == null || count == null ? Long.MAX_VALUE : count;
-        TopicReader reader = connection.client().reader(name, options);
-        reader.missedHandler(
-                missed ->
-                        root.note(
-                                "%,d entries were removed by the topic's retention rule; resuming after them"
-                                        .formatted(missed)));
-        try (EntryQueue entries = new EntryQueue(reader)) {
-            print(entries, wanted);
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        long wanted = word == null || count == null ? Long.MAX_VALUE : count;
+        try {
+            if (partitions.isSeveral()) {
+                printMerged(connection, partitions, word, wanted);
+            } else {
+                Place first =
+                        word != null
+                                ? word.in(connection.client(), name)
+                                : TopicEnd.ofEach(connection, partitions).get(name).back(last());
+                printStream(
+                        connection, partitions, new TopicReaderOptions().setStart(first), wanted);
+            }
         } finally {
             root.flush();
         }
     }
 
     private void check() {
+        output.check(spec.commandLine());
         if (count != null && count < 1) {
             throw usage("-n must be at least 1, got " + count);
         }
         if (untilIdle != null && !isFollowing) {
             throw usage("--until-idle requires --follow");
         }
+        if (topicOffset != null && from != null) {
+            throw usage("--offset cannot be combined with --from");
+        }
+        Limits.check(
+                spec.commandLine(),
+                "--offset",
+                topicOffset == null ? 0 : topicOffset,
+                0,
+                Long.MAX_VALUE);
     }
 
-    private Place start(ServerConnection connection, String name, PlaceParser word) {
-        return word != null
-                ? word.in(connection.client(), name)
-                : TopicEnd.of(connection, name).back(count == null ? LAST : count);
+    private long last() {
+        return count == null ? LAST : count;
     }
 
-    private void print(EntryQueue entries, long wanted) {
-        for (long printed = 0; printed < wanted; printed++) {
-            if (entries.isEmpty()) {
-                root.flush();
+    /** Prints what the partitions hold now, oldest first, and then follows them if asked to. */
+    private void printMerged(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser word,
+            long wanted) {
+        if (word != null) {
+            word.checkAppliesTo(partitions);
+        }
+        var ranges = new ArrayList<MergedEntries.Range>();
+        long candidates = 0;
+        for (Map.Entry<String, TopicEnd> each :
+                TopicEnd.ofEach(connection, partitions).entrySet()) {
+            TopicEnd end = each.getValue();
+            Place start =
+                    word == null
+                            ? end.back(last())
+                            : word.isEnd()
+                                    ? end.place()
+                                    : word.in(connection.client(), each.getKey());
+            ranges.add(
+                    new MergedEntries.Range(
+                            each.getKey(), TopicPartitions.idIn(end.state()), start, end.place()));
+            candidates += end.entriesFrom(start);
+        }
+        // Any partition may hold all of the last N entries, so N were read from each.
+        long surplus = word == null ? candidates - last() : 0;
+        var merged = new MergedEntries(connection, ranges, root::note);
+        long left = wanted;
+        for (Optional<EntryLine> entry; left > 0 && (entry = merged.next()).isPresent(); ) {
+            if (surplus-- <= 0) {
+                output.print(root, entry.get());
+                left--;
             }
-            Optional<Entry> entry = entries.take(untilIdle == null ? FOREVER : untilIdle);
-            if (entry.isEmpty()) {
-                return;
+        }
+        if (isFollowing && left > 0) {
+            Map<Integer, Place> ends = new HashMap<>();
+            ranges.forEach(range -> ends.put(ends.size(), range.end()));
+            printStream(connection, partitions, new TopicReaderOptions().setStarts(ends), left);
+        }
+    }
+
+    private void printStream(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            TopicReaderOptions start,
+            long wanted) {
+        TopicReader reader =
+                connection
+                        .client()
+                        .reader(
+                                partitions.name(),
+                                start.setTopicId(TopicPartitions.idIn(partitions.state()))
+                                        .setEndingAtEnd(!isFollowing)
+                                        .setRetriesMax(
+                                                isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));
+        reader.missedHandler(
+                missed ->
+                        root.note(
+                                "%,d entries were removed by the topic's retention rule; resuming after them"
+                                        .formatted(missed)));
+        try (EntryQueue entries = new EntryQueue(reader)) {
+            for (long printed = 0; printed < wanted; printed++) {
+                if (entries.isEmpty()) {
+                    root.flush();
+                }
+                Optional<Entry> entry = entries.take(untilIdle == null ? FOREVER : untilIdle);
+                if (entry.isEmpty()) {
+                    return;
+                }
+                output.print(
+                        root,
+                        entry.get(),
+                        partitions.showsPartition() || entry.get().partition() > 0);
             }
-            root.writeEntry(format.line(entry.get()), output.separator());
         }
     }
 

@@ -3,11 +3,13 @@ package io.walrus.cli;
 import io.walrus.text.TimeSpan;
 import java.time.Clock;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -77,6 +79,26 @@ final class TimeParser {
         return text.equalsIgnoreCase("now")
                 ? Optional.of(clock.instant())
                 : forms.stream().flatMap(form -> parsed(form, text).stream()).findFirst();
+    }
+
+    /** Parses only a time that means the same instant wherever and whenever it is read. */
+    static Optional<Instant> parseExact(String text) {
+        return parsed(Instant::parse, text)
+                .or(
+                        () -> {
+                            Optional<Instant> here =
+                                    parse(text, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
+                            Clock elsewhere =
+                                    Clock.fixed(
+                                            Instant.EPOCH.plus(Duration.ofDays(2)),
+                                            ZoneOffset.ofHours(1));
+                            return here.equals(parse(text, elsewhere)) ? here : Optional.empty();
+                        });
+    }
+
+    /** Whether a record can carry the time, which it stores as milliseconds since 1970. */
+    static boolean fitsRecord(Instant time) {
+        return !time.isBefore(Instant.EPOCH) && !time.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE));
     }
 
     private static Optional<Instant> parsed(Function<String, Instant> form, String text) {

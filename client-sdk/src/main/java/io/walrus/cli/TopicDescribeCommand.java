@@ -10,7 +10,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic describe TOPIC}. */
 @CommandLine.Command(
         name = "describe",
-        description = "Show a topic's segments with their leaders and entry counts.",
+        description =
+                "Show a topic's segments with their leaders and entry counts, and the lag of its Kafka consumer groups.",
         mixinStandardHelpOptions = true)
 final class TopicDescribeCommand implements Runnable {
 
@@ -18,14 +19,16 @@ final class TopicDescribeCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Mixin private FormatOption output;
 
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
         StateTable.show(group.root(), connection, name, output.format(), true);
     }

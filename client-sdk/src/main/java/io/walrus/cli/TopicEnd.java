@@ -4,9 +4,11 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
- * The end of a topic, and how many entries lie before it.
+ * The end of a topic or partition, and how many entries lie before it.
  *
  * @param place behind the last entry
  * @param state the topic's STATE, which counts the segments before that place
@@ -15,9 +17,23 @@ record TopicEnd(Place place, JsonObject state) {
 
     private static final int TRIES_MAX = 10;
 
-    /** Asks the server; again where a segment ended between the two questions. */
-    static TopicEnd of(ServerConnection connection, String topic) {
-        TopicEnd end = look(connection, topic);
+    /** The end of each partition, by name and in order. */
+    static Map<String, TopicEnd> ofEach(ServerConnection connection, TopicPartitions partitions) {
+        Map<String, JsonObject> states = partitions.states(connection);
+        Map<String, TopicEnd> ends = new LinkedHashMap<>();
+        TopicStates.pipelined(
+                partitions.names(),
+                connection.client()::end,
+                (name, place) ->
+                        ends.put(
+                                name,
+                                settled(connection, name, new TopicEnd(place, states.get(name)))));
+        return ends;
+    }
+
+    /** Asks again if a segment ended between the two questions. */
+    private static TopicEnd settled(ServerConnection connection, String topic, TopicEnd first) {
+        TopicEnd end = first;
         for (int tries = 1; tries < TRIES_MAX && !end.isOfOneMoment(); tries++) {
             end = look(connection, topic);
         }
@@ -46,7 +62,7 @@ record TopicEnd(Place place, JsonObject state) {
 
     /** How many entries lie behind a place and can still be read. */
     long entriesFrom(Place from) {
-        Place at = has(from.segment()) ? from : new Place(first(), 0);
+        Place at = from.compareTo(start()) >= 0 ? from : start();
         long entries = place.offset() - at.offset();
         for (int segment = at.segment(); segment < place.segment(); segment++) {
             entries += count(segment);
@@ -58,9 +74,13 @@ record TopicEnd(Place place, JsonObject state) {
     long removedFrom(Place from) {
         JsonObject removed = state.getJsonObject("removed_segments", new JsonObject());
         long entries = 0;
-        for (int segment = from.segment(); segment < first(); segment++) {
+        for (int segment = from.segment(); segment <= start().segment(); segment++) {
             long read = segment == from.segment() ? from.offset() : 0;
-            entries += Math.max(0, removed.getLong(Integer.toString(segment), 0L) - read);
+            long gone =
+                    segment == start().segment()
+                            ? start().offset()
+                            : removed.getLong(Integer.toString(segment), count(segment));
+            entries += Math.max(0, gone - read);
         }
         return entries;
     }
@@ -73,7 +93,13 @@ record TopicEnd(Place place, JsonObject state) {
             missing -= at.offset();
             at = new Place(at.segment() - 1, count(at.segment() - 1));
         }
-        return new Place(at.segment(), Math.max(0, at.offset() - missing));
+        Place found = new Place(at.segment(), Math.max(0, at.offset() - missing));
+        return found.compareTo(start()) >= 0 ? found : start();
+    }
+
+    /** The place of the oldest entry that can be read. */
+    Place start() {
+        return TopicStates.start(state);
     }
 
     /** Older ones may have been removed. */

@@ -2,12 +2,16 @@ package io.walrus.cli;
 
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -20,13 +24,14 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
 @CommandLine.Command(
         name = "export",
-        description = "Export a topic's entries to a file, with their places and times.",
+        description =
+                "Export a topic's entries to a file, with their keys, headers, places and times.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
             "Each entry is written as one line of JSON:",
             "  {\"segment\":1,\"offset\":0,\"time\":\"2026-03-01T12:30:00.123Z\",\"text\":\"two eggs\"}",
-            "An entry that is not valid UTF-8 has \"base64\" instead of \"text\".",
+            "An entry that is not valid UTF-8 has \"base64\" instead of \"text\". A record, or an entry of a partitioned topic, has \"walrus_format\":2 and further fields.",
             "",
             "The export moves no cursor, and omits entries that are appended"
                     + " while it runs. If FILE already holds entries of the topic, the"
@@ -41,7 +46,10 @@ final class TopicExportCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
     @Parameters(
@@ -55,33 +63,42 @@ final class TopicExportCommand implements Runnable {
             names = "--from",
             paramLabel = "PLACE",
             description =
-                    "Where to start: SEGMENT:OFFSET, or a time such as -1h. Default: beginning.")
+                    "Where to start: SEGMENT:OFFSET, offset:N, or a time such as -1h. Default: beginning.")
     private String from;
 
     @Option(names = "--gzip", description = "Compress with gzip, regardless of the file name.")
     private boolean isGzip;
 
-    /** Bound to the topic that had the name when the export began. */
-    private RetryingCalls calls;
+    /**
+     * One partition, and the range of it that is exported.
+     *
+     * @param calls bound to the partition that had the name when the export began
+     */
+    private record Range(String name, RetryingCalls calls, Place start, Place end) {}
 
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         PlaceParser start =
                 from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
-        calls = new RetryingCalls(connection).forTopic(connection.topicId(name));
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        if (start != null) {
+            start.checkAppliesTo(partitions);
+        }
         try {
             if (file.equals(STANDARD_OUTPUT)) {
                 OutputStream out = group.root().streams().out();
                 GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
-                write(name, start(connection, name, start), zipped == null ? out : zipped);
+                write(
+                        ranges(connection, partitions, start, Map.of()),
+                        zipped == null ? out : zipped);
                 if (zipped != null) {
                     zipped.finish();
                 }
                 out.flush();
             } else {
-                writeFile(connection, name, start);
+                writeFile(connection, partitions, start);
             }
         } catch (IOException failure) {
             throw file.equals(STANDARD_OUTPUT)
@@ -100,35 +117,87 @@ final class TopicExportCommand implements Runnable {
                 : from.in(connection.client(), name);
     }
 
-    private void writeFile(ServerConnection connection, String name, PlaceParser from)
+    private void writeFile(
+            ServerConnection connection, TopicPartitions partitions, PlaceParser from)
             throws IOException {
         boolean isZipped = isGzip || file.endsWith(".gz");
         ExportEnd end = ExportEnd.find(Path.of(file), isZipped);
-        EntryLine last = end.last();
-        Place start;
-        if (last == null) {
-            start = start(connection, name, from);
+        // With several partitions, --from still applies to those that the file has not reached.
+        if (from != null && !end.lasts().isEmpty() && !partitions.isSeveral()) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    file
+                            + " already holds entries, and the export would resume after them; omit --from, or choose another file");
+        }
+        List<Range> ranges = ranges(connection, partitions, from, end.lasts());
+        if (partitions.isSeveral() && !end.lasts().isEmpty()) {
+            group.root().note("resuming after the last entry of each partition in " + file);
         } else {
-            if (from != null) {
-                throw new CliFailure(
-                        ExitCode.USAGE,
-                        file
-                                + " already holds entries, and the export would resume after them; omit --from, or choose another file");
-            }
-            checkIsOf(name, last);
-            start = new Place(last.place().segment(), last.place().offset() + 1);
-            group.root().note("resuming after entry " + last.place() + " of " + file);
+            end.lasts()
+                    .values()
+                    .forEach(
+                            last ->
+                                    group.root()
+                                            .note(
+                                                    "resuming after entry "
+                                                            + last.place()
+                                                            + " of "
+                                                            + file));
         }
         try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
             if (end.isTorn()) {
                 group.root().note("removed the incomplete end of " + file);
             }
-            write(name, start, target.out());
+            write(ranges, target.out());
         }
     }
 
+    /** Finds where each partition starts and ends, before anything is written. */
+    private List<Range> ranges(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser from,
+            Map<Integer, EntryLine> lasts) {
+        var unmatched = new TreeMap<>(lasts);
+        var ranges = new ArrayList<Range>();
+        partitions
+                .states(connection)
+                .forEach(
+                        (name, state) -> {
+                            RetryingCalls calls =
+                                    new RetryingCalls(connection)
+                                            .forTopic(TopicPartitions.idIn(state));
+                            EntryLine last = unmatched.remove(Partition.of(name).index());
+                            if (last != null) {
+                                checkIsOf(calls, name, last);
+                            }
+                            Place start =
+                                    last == null
+                                            ? start(connection, name, from)
+                                            : new Place(
+                                                    last.place().segment(),
+                                                    last.place().offset() + 1);
+                            var end =
+                                    (Reply.Place)
+                                            calls.ask(new Command.PlaceAt(name, Long.MAX_VALUE));
+                            ranges.add(
+                                    new Range(
+                                            name,
+                                            calls,
+                                            start,
+                                            new Place(end.segment(), end.offset())));
+                        });
+        if (!unmatched.isEmpty()) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    "%s holds entries of partition %d, which is not part of %s; nothing was written. Choose another file"
+                            .formatted(file, unmatched.firstKey(), partitions.name()));
+        }
+        return ranges;
+    }
+
     /** A topic of that name may have been deleted and created again. */
-    private void checkIsOf(String name, EntryLine last) {
+    private void checkIsOf(RetryingCalls calls, String name, EntryLine last) {
         var entries = new TimedEntries(calls, name, last.place());
         List<EntryLine> there = entries.read();
         if (entries.hasMissed()) {
@@ -151,10 +220,34 @@ final class TopicExportCommand implements Runnable {
         }
     }
 
-    private void write(String name, Place start, OutputStream out) throws IOException {
-        var last = (Reply.Place) calls.ask(new Command.PlaceAt(name, Long.MAX_VALUE));
-        var end = new Place(last.segment(), last.offset());
-        TimedEntries entries = new TimedEntries(calls, name, start);
+    private void write(List<Range> ranges, OutputStream out) throws IOException {
+        long count = 0;
+        boolean hasTimes = true;
+        for (Range range : ranges) {
+            var entries = new TimedEntries(range.calls(), range.name(), range.start());
+            count += write(entries, range.end(), out);
+            hasTimes &= entries.hasTimes();
+            if (entries.hasMissed()) {
+                group.root()
+                        .note(
+                                "some entries after %s are missing because %s no longer retains them"
+                                        .formatted(
+                                                range.start(),
+                                                ranges.size() == 1 ? "the topic" : range.name()));
+            }
+        }
+        group.root()
+                .note(
+                        "Exported %s%s."
+                                .formatted(
+                                        EntryWriter.counted(count),
+                                        hasTimes
+                                                ? ""
+                                                : " without their times, which this server does not report"));
+    }
+
+    private static long write(TimedEntries entries, Place end, OutputStream out)
+            throws IOException {
         long count = 0;
         while (entries.next().compareTo(end) < 0) {
             List<EntryLine> batch = entries.read();
@@ -169,20 +262,6 @@ final class TopicExportCommand implements Runnable {
                 }
             }
         }
-        if (entries.hasMissed()) {
-            group.root()
-                    .note(
-                            "some entries after "
-                                    + start
-                                    + " are missing because the topic no longer retains them");
-        }
-        group.root()
-                .note(
-                        "Exported %s%s."
-                                .formatted(
-                                        EntryWriter.counted(count),
-                                        entries.hasTimes()
-                                                ? ""
-                                                : " without their times, which this server does not report"));
+        return count;
     }
 }

@@ -1,28 +1,38 @@
 package io.walrus.cli;
 
-import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.ImportProgress.Position;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
  * Appends the entries of a file's lines in batches, and notes before each how far it has come.
- * After an interruption the batch that was sent last is sent again as it was, and stored once.
+ * After an interruption the batch that was sent last is sent again as it was, and stored once. A
+ * batch takes one request for each partition that it has entries for.
  */
 final class TopicImport {
 
     private static final int BATCH_ENTRIES = 1_000;
     private static final int BATCH_BYTES = 256 << 10;
 
-    private final NumberedAppends appends;
+    /** One for each partition. */
+    private final List<NumberedAppends> appends;
+
+    private final ImportRouting routing;
     private final FrameLimit limit;
     private final String source;
     private final Path file;
     private final CRC32C checksum = new CRC32C();
-    private final List<Buffer> batch = new ArrayList<>();
+    private final Map<Integer, List<TopicRecord>> batch = new TreeMap<>();
+    private int batchEntries;
     private int batchBytes;
 
     /** How many entries the batch had that an earlier run sent last; 0: that is not known. */
@@ -37,17 +47,27 @@ final class TopicImport {
      * @param source the file's name for messages
      * @param file keeps the progress; null: nothing does
      */
-    TopicImport(NumberedAppends appends, FrameLimit limit, String topic, String source, Path file)
+    TopicImport(
+            List<NumberedAppends> appends,
+            boolean repartitions,
+            FrameLimit limit,
+            String topic,
+            String source,
+            Path file)
             throws IOException {
         this.appends = appends;
+        this.routing = new ImportRouting(appends.size(), repartitions);
+        NumberedAppends first = appends.get(0);
         this.limit = limit;
         this.source = source;
         this.file = file;
         if (file == null || !Files.exists(file)) {
-            progress = ImportProgress.start(topic, appends.topicId(), appends.openSegment());
+            progress = ImportProgress.start(topic, first.topicId(), routing, first.openSegment());
         } else {
             progress = ImportProgress.read(file);
-            if (!progress.topic().equals(topic) || progress.topicId() != appends.topicId()) {
+            if (!progress.topic().equals(topic)
+                    || progress.topicId() != first.topicId()
+                    || progress.routing().partitions() > appends.size()) {
                 throw new CliFailure(
                         ExitCode.USAGE,
                         ("%s records an import into topic %s, which is a different topic or has"
@@ -108,10 +128,26 @@ final class TopicImport {
     private void add(byte[] line, LineSource lines) throws IOException {
         long before = lines.lineNumber() - 1;
         if (!EntryLine.isBlank(line)) {
-            Buffer payload;
+
             try {
-                payload = EntryLineParser.parse(line).payload();
-                limit.check(progress.topic(), payload);
+                EntryLine entry = EntryLineParser.parse(line);
+                TopicRecord record = entry.record();
+                limit.check(progress.topic(), record);
+                // A plain entry gains a byte of flags if its batch also has records.
+                int bytes =
+                        record.isPlain()
+                                ? 1 + record.payload().length()
+                                : RecordFormat.encode(record).length();
+                if (isFullBefore(bytes)) {
+                    store(before);
+                }
+                int partition =
+                        routingOfBatch()
+                                .partitionOf(
+                                        entry, progress.entries() + batchEntries, progress.topic());
+                batch.computeIfAbsent(partition, first -> new ArrayList<>()).add(record);
+                batchEntries++;
+                batchBytes += Integer.BYTES + bytes;
             } catch (IllegalArgumentException wrong) {
                 store(before);
                 String cut =
@@ -120,42 +156,57 @@ final class TopicImport {
                                 : " (this line has no line ending, so the input may be truncated)";
                 throw failed(before + 1, wrong.getMessage() + cut);
             }
-            if (isFullBefore(payload)) {
-                store(before);
-            }
-            batch.add(payload);
-            batchBytes += Integer.BYTES + payload.length();
         }
         count(line);
     }
 
-    private boolean isFullBefore(Buffer payload) {
+    /** A batch that is sent again is split as before, even if the topic has gained partitions. */
+    private ImportRouting routingOfBatch() {
+        return sentBefore > 0 ? progress.routing() : routing;
+    }
+
+    private boolean isFullBefore(int entryBytes) {
         int bytesMax = Math.min(BATCH_BYTES, limit.batchBytesMax());
         return sentBefore > 0
-                ? batch.size() == sentBefore
-                : batch.size() == BATCH_ENTRIES
-                        || !batch.isEmpty() && batchBytes + payload.length() > bytesMax;
+                ? batchEntries == sentBefore
+                : batchEntries == BATCH_ENTRIES
+                        || batchEntries > 0 && batchBytes + entryBytes > bytesMax;
     }
 
     private void store(long lines) throws IOException {
-        if (sentBefore > 0 && batch.size() != sentBefore) {
+        if (sentBefore > 0 && batchEntries != sentBefore) {
             throw changed(progress.lines() + sentBefore);
         }
         if (batch.isEmpty()) {
             return;
         }
-        progress = progress.sending(batch.size());
+        var positions = new HashMap<>(progress.positions());
+        for (int partition : batch.keySet()) {
+            positions.putIfAbsent(partition, new Position(0, appends.get(partition).openSegment()));
+        }
+        progress = progress.sending(batchEntries, routingOfBatch(), positions);
         keep();
-        int segment;
         try {
-            segment =
-                    appends.append(
-                            progress.producer(), progress.entries(), batch, progress.segment());
+            batch.forEach(
+                    (partition, records) -> {
+                        Position before = positions.get(partition);
+                        int segment =
+                                appends.get(partition)
+                                        .append(
+                                                progress.producer(),
+                                                before.entries(),
+                                                records,
+                                                before.segment());
+                        positions.put(
+                                partition,
+                                new Position(before.entries() + records.size(), segment));
+                    });
         } catch (CliFailure failure) {
             throw new CliFailure(failure.exitCode(), failure.getMessage() + ". " + account());
         }
-        progress = progress.stored(lines, checksum.getValue(), segment);
+        progress = progress.stored(lines, checksum.getValue(), positions);
         batch.clear();
+        batchEntries = 0;
         batchBytes = 0;
         sentBefore = 0;
     }

@@ -4,9 +4,11 @@ import io.walrus.protocol.Command;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.UUID;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,12 +25,16 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Each line must be a JSON object with a \"text\" or \"base64\" field. Imported"
-                    + " entries get new places and the current time. If an import is interrupted, run"
+                    + " entries get new places and a new append time, and keep their keys, headers, timestamps and partitions."
+                    + " If an import is interrupted, run"
                     + " the same command again to resume; no entry is stored twice."
         })
 final class TopicImportCommand implements Runnable {
 
     private static final String STANDARD_INPUT = "-";
+
+    /** Most file systems allow 255 bytes, and the temporary copy adds {@code .new}. */
+    private static final int FILE_NAME_BYTES_MAX = 251;
 
     @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
@@ -37,7 +43,8 @@ final class TopicImportCommand implements Runnable {
     @Parameters(
             index = "0",
             paramLabel = "TOPIC",
-            description = "The name of the topic, which must exist.")
+            description =
+                    "The name of the topic, which must exist. With a name such as orders@2, all entries go to that partition.")
     private String topic;
 
     @Parameters(
@@ -63,14 +70,20 @@ final class TopicImportCommand implements Runnable {
                     "The file's encoding, such as windows-1252. UTF-8, UTF-16 and UTF-32 are detected automatically.")
     private Charset encoding;
 
+    @Option(
+            names = "--repartition",
+            description =
+                    "Choose each entry's partition by its key, instead of keeping the partition that it had."
+                            + " Use this if the topic has a different number of partitions.")
+    private boolean repartitions;
+
     @Override
     public void run() {
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         boolean isStandardInput = file.equals(STANDARD_INPUT);
         String source = isStandardInput ? "standard input" : file;
         boolean isKept = !isStandardInput && Files.isRegularFile(Path.of(file));
-        Path kept =
-                progress == null && isKept ? Path.of(file + "." + name + ".progress") : progress;
+        Path kept = progress == null && isKept ? defaultProgress(name) : progress;
         try (InputStream in =
                         isStandardInput
                                 ? ImportInput.ofStandardInput(group.root().streams().in(), encoding)
@@ -79,7 +92,14 @@ final class TopicImportCommand implements Runnable {
 
             TopicImport run =
                     new TopicImport(
-                            new NumberedAppends(new RetryingCalls(connection), name),
+                            TopicPartitions.of(connection, name).names().stream()
+                                    .map(
+                                            partition ->
+                                                    new NumberedAppends(
+                                                            new RetryingCalls(connection),
+                                                            partition))
+                                    .toList(),
+                            repartitions || TopicPartitions.numberIn(name) != null,
                             connection.frameLimit(),
                             name,
                             source,
@@ -97,6 +117,15 @@ final class TopicImportCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED, "cannot read " + source + ": " + failure.getMessage());
         }
+    }
+
+    /** A name that would be too long is replaced by one that is derived from it. */
+    private Path defaultProgress(String topicName) {
+        Path plain = Path.of(file + "." + topicName + ".progress");
+        byte[] name = plain.getFileName().toString().getBytes(StandardCharsets.UTF_8);
+        return name.length <= FILE_NAME_BYTES_MAX
+                ? plain
+                : plain.resolveSibling(UUID.nameUUIDFromBytes(name) + ".progress");
     }
 
     /** Opens a connection that can send the largest entries that the server accepts. */

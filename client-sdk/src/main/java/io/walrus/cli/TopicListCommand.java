@@ -6,6 +6,8 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,8 +53,10 @@ final class TopicListCommand implements Runnable {
         }
     }
 
+    /** A column appears only if a topic needs it, after those that earlier releases print. */
     private static String table(ServerConnection connection, List<String> names) {
-        Map<String, JsonObject> states = TopicStates.of(connection, names);
+        Map<String, Map<String, JsonObject>> topics = TopicStates.byTopic(connection, names);
+        Map<String, JsonObject> states = TopicStates.flatten(topics);
         TopicStates.addOpenEntries(connection, states);
         TextTable table =
                 new TextTable()
@@ -65,22 +69,45 @@ final class TopicListCommand implements Runnable {
         if (isReplicated) {
             table.numbers("REPLICAS").numbers("MISSING");
         }
-        states.forEach((name, state) -> table.row(row(name, state, isReplicated)));
+        boolean isPartitioned = states.size() > topics.size();
+        if (isPartitioned) {
+            table.numbers("PARTITIONS");
+        }
+        topics.forEach(
+                (name, partitions) -> {
+                    List<Object> row = row(name, List.copyOf(partitions.values()), isReplicated);
+                    if (isPartitioned) {
+                        row.add(partitions.size());
+                    }
+                    table.row(row.toArray());
+                });
         return table.text();
     }
 
-    /** Behind the columns of an earlier release come those that only a newer server can fill. */
-    private static Object[] row(String name, JsonObject state, boolean isReplicated) {
+    private static List<Object> row(String name, List<JsonObject> states, boolean isReplicated) {
+        String leaders =
+                states.stream()
+                        .map(state -> state.getInteger("leader_node"))
+                        .filter(Objects::nonNull)
+                        .distinct()
+                        .sorted()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(","));
         List<Object> row = new ArrayList<>();
         row.add(name);
-        row.add(segments(state));
-        row.add(state.getValue("leader_node"));
-        row.add(TopicStates.entries(state));
+        row.add(
+                states.stream()
+                        .map(TopicListCommand::segments)
+                        .filter(Objects::nonNull)
+                        .reduce(Integer::sum)
+                        .orElse(null));
+        row.add(leaders.isEmpty() ? null : leaders);
+        row.add(TopicStates.entries(states));
         if (isReplicated) {
-            row.add(state.getValue("replicas_wanted"));
-            row.add(TopicStates.missingReplicas(state));
+            row.add(states.get(0).getValue("replicas_wanted"));
+            row.add(states.stream().mapToLong(TopicStates::missingReplicas).sum());
         }
-        return row.toArray();
+        return row;
     }
 
     /** Null if the server does not say. */

@@ -72,7 +72,7 @@ final class TopicRetentionCommand implements Runnable {
                             + name
                             + " will no longer be protected");
         }
-        root.note("OK: " + change.apply(name, own, rule));
+        root.note("OK: " + change.apply(new TopicPartitions(name, state), own, rule));
     }
 
     private static void show(WalrusCommand root, String name, JsonObject state) {
@@ -81,7 +81,9 @@ final class TopicRetentionCommand implements Runnable {
                 "%s keeps %s (%s)"
                         .formatted(
                                 name,
-                                RetentionText.kept(RetentionChange.ruleIn(state)),
+                                RetentionText.kept(
+                                        RetentionChange.ruleIn(state),
+                                        new TopicPartitions(name, state).count()),
                                 by.equals("topic") ? "its own rule" : "the cluster's rule"));
     }
 }

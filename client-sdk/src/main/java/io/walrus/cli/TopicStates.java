@@ -4,11 +4,14 @@ import io.vertx.core.Future;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.OffsetRange;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,8 +62,58 @@ final class TopicStates {
         return states;
     }
 
+    /** The partitions of each topic that still exists, with their states. */
+    static Map<String, Map<String, JsonObject>> byTopic(
+            ServerConnection connection, List<String> names) {
+        Map<String, Map<String, JsonObject>> topics = new LinkedHashMap<>();
+        of(connection, names)
+                .forEach(
+                        (name, state) -> {
+                            var partitions = new TopicPartitions(name, state);
+                            Map<String, JsonObject> states =
+                                    partitions.isSeveral()
+                                            ? of(connection, partitions.names())
+                                            : Map.of(name, state);
+                            if (!states.isEmpty()) {
+                                topics.put(name, states);
+                            }
+                        });
+        return topics;
+    }
+
+    /** The states of the partitions of all those topics, by the names of the partitions. */
+    static Map<String, JsonObject> flatten(Map<String, Map<String, JsonObject>> topics) {
+        Map<String, JsonObject> all = new LinkedHashMap<>();
+        topics.values().forEach(all::putAll);
+        return all;
+    }
+
+    /** The partitions of the topic that holds Kafka's commits, if it exists and may be seen. */
+    static Map<String, JsonObject> hidden(ServerConnection connection) {
+        if (connection.ask(new Command.State(KafkaGroups.OFFSETS_TOPIC))
+                instanceof Reply.Json json) {
+            var partitions = new TopicPartitions(KafkaGroups.OFFSETS_TOPIC, StateTable.parse(json));
+            return partitions.supportsRecords() ? partitions.states(connection) : Map.of();
+        }
+        return Map.of();
+    }
+
+    /** The topic offsets of those partitions whose leader reports them. */
+    static Map<String, OffsetRange> offsets(ServerConnection connection, List<String> names) {
+        Map<String, OffsetRange> ranges = new HashMap<>();
+        pipelined(
+                names,
+                name -> connection.client().offsets(name).otherwise((OffsetRange) null),
+                (name, range) -> {
+                    if (range != null) {
+                        ranges.put(name, range);
+                    }
+                });
+        return ranges;
+    }
+
     /** Asks about many topics at once, and returns the answers in the order of the names. */
-    private static <T> void pipelined(
+    static <T> void pipelined(
             List<String> names, Function<String, Future<T>> ask, BiConsumer<String, T> answered) {
         for (int from = 0; from < names.size(); from += PIPELINED_MAX) {
             List<String> some = names.subList(from, Math.min(names.size(), from + PIPELINED_MAX));
@@ -93,10 +146,38 @@ final class TopicStates {
                 });
     }
 
-    /** How many entries a topic has; with a plus if the open segment's are not known. */
-    static String entries(JsonObject state) {
-        Long open = state.getLong(OPEN_ENTRIES);
-        return open == null ? sealedEntries(state) + "+" : "" + (sealedEntries(state) + open);
+    /** How many entries some partitions have; with a plus if an open segment's are not known. */
+    static String entries(Collection<JsonObject> states) {
+        long entries = 0;
+        for (JsonObject state : states) {
+            entries +=
+                    Math.max(
+                            0,
+                            sealedEntries(state)
+                                    + state.getLong(OPEN_ENTRIES, 0L)
+                                    - trimmed(state));
+        }
+        return entries
+                + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
+    }
+
+    /** The place of the oldest entry that can be read, which is inside a segment after a trim. */
+    static Place start(JsonObject state) {
+        JsonObject start = state.getJsonObject("start_place");
+        return start == null
+                ? new Place(state.getInteger("first_segment", 1), 0)
+                : new Place(start.getInteger("segment"), start.getLong("offset"));
+    }
+
+    /** How many entries were trimmed from the segments that still exist. */
+    private static long trimmed(JsonObject state) {
+        Place start = start(state);
+        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
+        return start.offset()
+                + counts.fieldNames().stream()
+                        .filter(segment -> Integer.parseInt(segment) < start.segment())
+                        .mapToLong(counts::getLong)
+                        .sum();
     }
 
     /** How many replicas the segments of a topic lack together. */

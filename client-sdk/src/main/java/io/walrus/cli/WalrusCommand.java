@@ -2,8 +2,11 @@ package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,6 +28,8 @@ import picocli.CommandLine.Spec;
             "3:The connection failed or the request timed out."
         })
 final class WalrusCommand implements Callable<Integer>, AutoCloseable {
+
+    private static final Pattern PARTITION_NAME = Pattern.compile("([^@]+)@([0-9]{1,9})");
 
     private final CliStreams streams;
     private final EntryWriter writer;
@@ -78,6 +83,12 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
     /** A topic's name as it was typed, or the usage error it is. */
     static String topic(CommandLine command, String name) {
+        if (PARTITION_NAME.matcher(name).matches()) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "TOPIC: this command applies to a whole topic, got the partition %s; use %s"
+                            .formatted(name, name.substring(0, name.indexOf('@'))));
+        }
         if (!TopicName.isLegal(name)) {
             try {
                 TopicName.check(name);
@@ -86,6 +97,17 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
             }
         }
         return name;
+    }
+
+    /** Like {@link #topic}, but also accepts the name of a partition, such as {@code orders@2}. */
+    static String topicOrPartition(CommandLine command, String name) {
+        Matcher partition = PARTITION_NAME.matcher(name);
+        if (!partition.matches()) {
+            return topic(command, name);
+        }
+        int index = Integer.parseInt(partition.group(2));
+        Limits.check(command, "TOPIC: the partition", index, 0, Partition.COUNT_MAX - 1);
+        return new Partition(topic(command, partition.group(1)), index).name();
     }
 
     /** The usage error of a group that was called without one of its commands. */

@@ -123,13 +123,20 @@ public final class WalrusCommandLine {
                 .addSubcommand(new FetchCommand())
                 .addSubcommand(new StateCommand())
                 .addSubcommand(new MetricsCommand())
-                .addSubcommand(new TopicCommand())
+                .addSubcommand(topicCommand())
                 .addSubcommand(cursorCommand())
                 .addSubcommand(groupCommand())
                 .addSubcommand(new ClusterCommand())
                 .addSubcommand(new StatCommand(System::nanoTime))
                 .addSubcommand(new BenchCommand())
                 .addSubcommand(new CompletionCommand());
+    }
+
+    private static CommandLine topicCommand() {
+        CommandLine topic = new CommandLine(new TopicCommand());
+        // trim orders -7d
+        topic.getSubcommands().get("trim").setUnmatchedOptionsArePositionalParams(true);
+        return topic;
     }
 
     /** A time ago is a place that begins like an option: {@code -1h}. */

@@ -1,6 +1,10 @@
 package io.walrus.cli;
 
 import io.vertx.core.Vertx;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedLog;
@@ -32,5 +36,18 @@ abstract class CliAtServer {
 
     void useServer(Function<Request, Reply> answer) {
         server = ScriptedServer.answering(vertx, answer);
+    }
+
+    /** Like a node of an earlier release, the server does not know the verbs for records. */
+    void useServerWithoutRecords(Function<Request, Reply> answer) {
+        useServer(
+                request ->
+                        request instanceof Command command
+                                        && (command.unpinned() instanceof RecordCommand
+                                                || command.unpinned()
+                                                        instanceof GroupCommand.TakeRecords)
+                                ? new Reply.Err(
+                                        ErrorCode.NO_COMMAND, "no such command: " + command.verb())
+                                : answer.apply(request));
     }
 }

@@ -63,7 +63,8 @@ class GroupCommandsTest extends CliAtServer {
         assertThat(run.exitCode()).isOne();
         assertThat(run.err())
                 .contains("is at 3:7", "nothing was changed", "walrus group delete t g --yes");
-        assertThat(server.received()).hasOnlyElementsOfType(GroupCommand.State.class);
+        assertThat(server.received())
+                .hasOnlyElementsOfTypes(Command.State.class, GroupCommand.State.class);
     }
 
     @ParameterizedTest
@@ -90,6 +91,9 @@ class GroupCommandsTest extends CliAtServer {
                     if (request instanceof GroupCommand.State) {
                         return state;
                     }
+                    if (request instanceof Command.State) {
+                        return new Reply.Json("{}");
+                    }
                     return request instanceof GroupCommand ? Reply.ok() : new Reply.Place(4, 0);
                 });
     }
@@ -115,7 +119,7 @@ class GroupCommandsTest extends CliAtServer {
 
     @Test
     void takeWritesEntriesAndThenAcknowledgesThem() {
-        useServer(GroupCommandsTest::oneEntry);
+        useServerWithoutRecords(GroupCommandsTest::oneEntry);
 
         assertThat(run("group", "take", "t", "g").out()).isEqualTo("hello\n");
         assertThat(server.received())

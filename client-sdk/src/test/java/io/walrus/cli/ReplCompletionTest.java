@@ -49,6 +49,15 @@ class ReplCompletionTest {
     }
 
     @Test
+    void anOptionIsFollowedByItsValue() {
+        assertThat(at("tail orders --show "))
+                .contains("key", "not-before")
+                .doesNotContain("orders");
+        assertThat(at("get -o ")).containsExactly("text", "json", "hex");
+        assertThat(at("get --partition 2 ")).containsExactly("orders", "clicks");
+    }
+
+    @Test
     void unknownCommandHasNoCompletions() {
         assertThat(at("nonsense ")).doesNotContain("orders");
     }

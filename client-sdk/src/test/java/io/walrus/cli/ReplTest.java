@@ -163,7 +163,7 @@ class ReplTest {
         CliRun run = piped("register t\nput t --key 17\nput t --key\n");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("put TOPIC [--key KEY] DATA");
+        assertThat(run.err()).contains("put TOPIC [--record-key KEY] DATA");
         assertThat(log.entries("t")).isEmpty();
     }
 

@@ -66,7 +66,7 @@ class TailCommandTest extends CliAtServer {
 
     @Test
     void theLastEntriesReachBackIntoSealedSegments() {
-        useServer(TailCommandTest::threeSegments);
+        useServerWithoutRecords(TailCommandTest::threeSegments);
 
         assertThat(run("tail", "t", "-n", "4").out()).isEqualTo("1:1\n1:2\n3:0\n3:1\n");
         assertThat(run("tail", "t", "-n", "5").out()).startsWith("1:0\n").hasLineCount(5);
@@ -75,7 +75,7 @@ class TailCommandTest extends CliAtServer {
 
     @Test
     void fromAPlaceTheCountIsALimit() {
-        useServer(TailCommandTest::threeSegments);
+        useServerWithoutRecords(TailCommandTest::threeSegments);
 
         assertThat(run("tail", "t", "--from", "beginning").out()).hasLineCount(5);
         assertThat(run("tail", "t", "--from", "beginning", "-n", "2").out())
@@ -147,7 +147,7 @@ class TailCommandTest extends CliAtServer {
 
     @Test
     void jsonTellsThePlaceAndKeepsBytesThatAreNoText() {
-        useServer(
+        useServerWithoutRecords(
                 request ->
                         request instanceof Command.Read read && read.offset() == 0
                                 ? new Reply.Batch(
@@ -183,7 +183,7 @@ class TailCommandTest extends CliAtServer {
 
     @Test
     void entriesBeforeAFailureAreStillPrinted() {
-        useServer(
+        useServerWithoutRecords(
                 request -> {
                     if (request instanceof Command.State) {
                         return new Reply.Json("{\"current_segment\":1}");

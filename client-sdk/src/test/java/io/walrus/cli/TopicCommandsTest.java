@@ -208,7 +208,7 @@ class TopicCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err())
-                .contains("topic requires a subcommand: list, create, describe, delete");
+                .contains("topic requires a subcommand: list, create, describe, partitions");
     }
 
     @Test

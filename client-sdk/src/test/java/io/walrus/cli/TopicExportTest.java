@@ -218,8 +218,8 @@ class TopicExportTest extends CliAtServer {
             Files.write(file, join(Arrays.copyOf(whole, length), new byte[length % 2 * 512]));
 
             ExportEnd end = ExportEnd.find(file, isZipped);
-            int lines =
-                    end.last() == null ? 0 : (int) requireNonNull(end.last().place()).offset() + 1;
+            EntryLine last = end.lasts().get(0);
+            int lines = last == null ? 0 : (int) requireNonNull(last.place()).offset() + 1;
             try (ExportFile resumed = ExportFile.open(file, isZipped, end)) {
                 for (String line : all.lines().skip(lines).toList()) {
                     resumed.out().write((line + "\n").getBytes(UTF_8));

@@ -7,13 +7,16 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Verifies a run by reading the topic from the place where the run began. An acknowledged entry
  * must appear exactly once, and an entry with an unknown outcome at most once. Each client's
- * entries must be in the order in which it sent them. Entries from other writers are ignored.
+ * entries must be in the order in which it sent them, within each partition. Entries from other
+ * writers are ignored.
  */
 public final class ReadBack {
 
@@ -29,7 +32,6 @@ public final class ReadBack {
         this.lastSequence = new int[account.clients()];
         for (int i = 0; i < account.clients(); i++) {
             seen.add(new BitSet());
-            lastSequence[i] = -1;
         }
     }
 
@@ -39,12 +41,29 @@ public final class ReadBack {
      */
     public static Future<LoadFindings> run(
             WalrusClient client, String topic, Place from, SentEntries account) {
+        return run(client, Map.of(topic, from), account);
+    }
+
+    /** Reads several partitions, one after the other, each from its own place to its end. */
+    public static Future<LoadFindings> run(
+            WalrusClient client, Map<String, Place> starts, SentEntries account) {
         ReadBack readBack = new ReadBack(account);
-        Promise<LoadFindings> read = Promise.promise();
-        client.reader(topic, new TopicReaderOptions().setStart(from).setEndingAtEnd(true))
+        Future<Void> read = Future.succeededFuture();
+        for (Map.Entry<String, Place> start : starts.entrySet()) {
+            read =
+                    read.compose(
+                            previous -> readBack.read(client, start.getKey(), start.getValue()));
+        }
+        return read.map(all -> readBack.findings());
+    }
+
+    private Future<Void> read(WalrusClient client, String partition, Place from) {
+        Arrays.fill(lastSequence, -1);
+        Promise<Void> read = Promise.promise();
+        client.reader(partition, new TopicReaderOptions().setStart(from).setEndingAtEnd(true))
                 .exceptionHandler(read::tryFail)
-                .endHandler(end -> read.tryComplete(readBack.findings()))
-                .handler(entry -> readBack.see(entry.payload()));
+                .endHandler(end -> read.tryComplete())
+                .handler(entry -> see(entry.payload()));
         return read.future();
     }
 

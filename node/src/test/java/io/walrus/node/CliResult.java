@@ -1,0 +1,61 @@
+package io.walrus.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.WalrusCommandLine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+
+/** The result of running the command line in this process, as the main class runs it. */
+record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
+
+    /**
+     * @param line the arguments, separated by single spaces; empty for the prompt
+     */
+    static CliResult of(String address, String line, String input) {
+        var out = new ByteArrayOutputStream();
+        var err = new ByteArrayOutputStream();
+        var streams =
+                new CliStreams(
+                        new ByteArrayInputStream(input.getBytes(UTF_8)),
+                        out,
+                        new PrintStream(err, true, UTF_8),
+                        false,
+                        false,
+                        false,
+                        false,
+                        UTF_8,
+                        Path.of("never-written"));
+        String[] arguments =
+                Stream.of(("--addr " + address + " " + line).strip().split(" ", -1))
+                        .toArray(String[]::new);
+        OptionalInt fast = WalrusCommandLine.runPlain(streams, arguments);
+        int exitCode =
+                fast.orElseGet(
+                        () -> WalrusCommandLine.run(streams, arguments, () -> new Object[0]));
+        return new CliResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), fast.isPresent());
+    }
+
+    CliResult succeeded() {
+        assertThat(exitCode).as(err).isZero();
+        return this;
+    }
+
+    /** Checks the exit code of a failure, and returns its message. */
+    String failedWith(int expected) {
+        assertThat(exitCode).as(err).isEqualTo(expected);
+        return err;
+    }
+
+    /** The lines of a successful run, with a single space between columns. */
+    List<String> rows() {
+        return succeeded().out.lines().map(row -> row.strip().replaceAll("[ \t]+", " ")).toList();
+    }
+}
