@@ -7,10 +7,12 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.access.AccessGate;
+import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.console.ConsoleVerticle;
 import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.EventLog;
 import io.walrus.node.observe.HttpReports;
+import io.walrus.node.observe.KafkaGroupLags;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.ReplicaReports;
@@ -19,8 +21,10 @@ import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -109,7 +113,12 @@ final class NodeConsole {
                 new ConsoleVerticle(
                         options.console(),
                         options.httpTls() ? tls : null,
-                        new HttpReports(status, metrics, events, System::currentTimeMillis),
+                        new HttpReports(
+                                status,
+                                metrics,
+                                events,
+                                new KafkaGroupLags(this::committedOffsets, this::ask),
+                                System::currentTimeMillis),
                         this::read,
                         token -> wiring.access().maySeeAll(token),
                         status.httpConnections(),
@@ -160,7 +169,7 @@ final class NodeConsole {
                                         StartFailure.portAdvice("http", cause))));
     }
 
-    private void read(String token, Command.Read command, Consumer<Reply> answer) {
+    private void read(String token, RecordCommand.Read command, Consumer<Reply> answer) {
         var gate = new AccessGate(wiring::access);
         gate.introduce(token);
         Optional<Reply> refusal = gate.refusal(command);
@@ -168,6 +177,16 @@ final class NodeConsole {
             answer.accept(refusal.get());
             return;
         }
+        ask(command, answer);
+    }
+
+    private List<CommittedOffset> committedOffsets() {
+        return wiring.dataPlane()
+                .map(plane -> plane.committedOffsets().coordinatedHere())
+                .orElse(List.of());
+    }
+
+    private void ask(Command.OnTopic command, Consumer<Reply> answer) {
         wiring.dataPlane()
                 .map(DataPlane::router)
                 .ifPresentOrElse(

@@ -3,9 +3,12 @@ package io.walrus.node.console;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -16,6 +19,11 @@ final class Browse {
     private static final int ENTRIES_MAX = 100;
     private static final int ENTRY_BYTES_MAX = 16 << 10;
 
+    /** Limits a key, and the name and the value of a header. */
+    private static final int FIELD_BYTES_MAX = 1 << 10;
+
+    private static final int HEADERS_MAX = 32;
+
     private final ConsoleOptions options;
     private final EntrySource source;
 
@@ -24,6 +32,9 @@ final class Browse {
         this.source = source;
     }
 
+    /**
+     * @param topic the name of a partition, or of a topic that has only one
+     */
     void answer(String topic, String token, HttpAnswer answer) {
         if (!options.isLoopback()) {
             answer.problem(
@@ -41,18 +52,22 @@ final class Browse {
             return;
         }
         var read =
-                new Command.Read(
-                        topic, (int) segment.getAsLong(), offset.getAsLong(), READ_BYTES_MAX);
-        source.read(token, read, reply -> tell(read, reply, answer));
+                new RecordCommand.Read(
+                        Partition.of(topic).storedName(),
+                        (int) segment.getAsLong(),
+                        offset.getAsLong(),
+                        READ_BYTES_MAX);
+        source.read(token, read, reply -> tell(topic, read, reply, answer));
     }
 
-    private static void tell(Command.Read asked, Reply reply, HttpAnswer answer) {
+    private static void tell(
+            String topic, RecordCommand.Read asked, Reply reply, HttpAnswer answer) {
         if (reply instanceof Reply.Err err) {
             answer.problem(statusOf(err.code()), err.code() + " " + err.message());
         } else if (reply instanceof Reply.Batch batch) {
-            answer.json(200, page(asked, batch).encode());
+            answer.json(200, page(topic, batch).encode());
         } else {
-            answer.json(200, page(asked, none(asked)).encode());
+            answer.json(200, page(topic, none(asked)).encode());
         }
     }
 
@@ -63,11 +78,11 @@ final class Browse {
         return code.mayRetry() ? 503 : 404;
     }
 
-    private static Reply.Batch none(Command.Read asked) {
+    private static Reply.Batch none(RecordCommand.Read asked) {
         return new Reply.Batch(asked.segment(), asked.offset(), List.of());
     }
 
-    private static JsonObject page(Command.Read asked, Reply.Batch batch) {
+    private static JsonObject page(String topic, Reply.Batch batch) {
         List<Buffer> all = batch.entries();
         int shown = Math.min(ENTRIES_MAX, all.size());
         // The batch names the place behind its last entry; its entries are neighbours.
@@ -75,10 +90,10 @@ final class Browse {
         long first = batch.nextOffset() - all.size();
         var entries = new JsonArray();
         for (int i = 0; i < shown; i++) {
-            entries.add(entry(first + i, all.get(i)));
+            entries.add(entry(first + i, StoredRecord.decode(all.get(i))));
         }
         return new JsonObject()
-                .put("topic", asked.topic())
+                .put("topic", topic)
                 .put("segment", batch.nextSegment())
                 .put("entries", entries)
                 .put(
@@ -88,13 +103,50 @@ final class Browse {
                                 .put("offset", isNextSegment ? batch.nextOffset() : first + shown));
     }
 
-    private static JsonObject entry(long offset, Buffer payload) {
-        int length = payload.length();
-        int shown = Math.min(length, ENTRY_BYTES_MAX);
+    /** Leaves out what the record does not have. */
+    private static JsonObject entry(long offset, StoredRecord stored) {
+        TopicRecord record = stored.record();
+        JsonObject entry =
+                new JsonObject()
+                        .put("offset", offset)
+                        .mergeIn(bytes(record.payload(), ENTRY_BYTES_MAX))
+                        .put("appendedMillis", stored.appendedMillis());
+        if (stored.topicOffset() != StoredRecord.NO_OFFSET) {
+            entry.put("topicOffset", stored.topicOffset());
+        }
+        if (record.value() == null) {
+            entry.put("nullValue", true);
+        }
+        if (record.timestampMillis() != TopicRecord.NO_TIME) {
+            entry.put("timestampMillis", record.timestampMillis());
+        }
+        if (record.notBeforeMillis() != TopicRecord.NO_TIME) {
+            entry.put("notBeforeMillis", record.notBeforeMillis());
+        }
+        Buffer key = record.key();
+        if (key != null) {
+            entry.put("key", bytes(key, FIELD_BYTES_MAX));
+        }
+        if (!record.headers().isEmpty()) {
+            var headers = new JsonArray();
+            record.headers().stream().limit(HEADERS_MAX).map(Browse::header).forEach(headers::add);
+            entry.put("headers", headers).put("headerCount", record.headers().size());
+        }
+        return entry;
+    }
+
+    private static JsonObject header(TopicRecord.Header header) {
+        Buffer value = header.value();
         return new JsonObject()
-                .put("offset", offset)
-                .put("length", length)
-                .put("base64", payload.getBytes(0, shown))
-                .put("cut", shown < length);
+                .put("name", bytes(Buffer.buffer(header.name()), FIELD_BYTES_MAX))
+                .put("value", value == null ? null : bytes(value, FIELD_BYTES_MAX));
+    }
+
+    private static JsonObject bytes(Buffer bytes, int shownMax) {
+        int shown = Math.min(bytes.length(), shownMax);
+        return new JsonObject()
+                .put("length", bytes.length())
+                .put("base64", bytes.getBytes(0, shown))
+                .put("cut", shown < bytes.length());
     }
 }

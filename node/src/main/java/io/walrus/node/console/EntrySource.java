@@ -1,6 +1,6 @@
 package io.walrus.node.console;
 
-import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.function.Consumer;
 
@@ -13,5 +13,5 @@ public interface EntrySource {
      *
      * @param token what the asker shows; empty if nothing
      */
-    void read(String token, Command.Read command, Consumer<Reply> answer);
+    void read(String token, RecordCommand.Read command, Consumer<Reply> answer);
 }

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.NodeHealth;
 import io.walrus.node.task.MemoryBudget;
@@ -150,7 +151,7 @@ final class HttpRequests {
                     "not found; the available paths are /, /metrics, /health/live, /health/ready"
                             + " and "
                             + API
-                            + "node|cluster|topics|cursors|groups|events|history|picture|live");
+                            + "node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");
         }
     }
 
@@ -165,6 +166,10 @@ final class HttpRequests {
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "groups" ->
                     Future.fromCompletionStage(reports.groups())
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "kafka-groups" ->
+                    onWorker(reports::kafkaGroups)
+                            .compose(Future::fromCompletionStage)
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "events" ->
                     answer.number("after", 0, Long.MAX_VALUE)
@@ -187,14 +192,23 @@ final class HttpRequests {
             answer.problem(
                     404,
                     "not found; the API paths are node, cluster, topics, topics/NAME,"
-                            + " topics/NAME/entries, cursors, groups, events, history, picture and"
-                            + " live");
-        } else if (!reports.knows(words[1])) {
+                            + " topics/NAME/entries, cursors, groups, kafka-groups, events, history,"
+                            + " picture and live");
+            return;
+        }
+        String name = words[1].replace("%40", "@");
+        Optional<TopicMetadata> found = reports.find(name);
+        if (found.isEmpty()) {
             answer.problem(404, "unknown topic; /api/v1/topics lists all topics");
-        } else if (isEntries) {
-            browse.answer(words[1], token, answer);
+        } else if (!isEntries) {
+            json(() -> reports.topic(name).orElse("{}"), answer);
+        } else if (found.get().partitions() > 1 && found.get().topicName().equals(name)) {
+            answer.problem(
+                    400,
+                    "topic %s has %d partitions; select one, such as %s@0"
+                            .formatted(name, found.get().partitions(), name));
         } else {
-            json(() -> reports.topic(words[1]).orElse("{}"), answer);
+            browse.answer(name, token, answer);
         }
     }
 

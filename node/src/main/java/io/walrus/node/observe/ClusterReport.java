@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.raft.RaftStatus;
 
 /** The members and how the metadata group stands, as JSON. */
@@ -44,18 +43,11 @@ final class ClusterReport {
         row.put("draining", status.view().isDraining(node.id()));
         row.put("voter", raft.voters().contains(node.id()));
         row.put("boot", node.boot());
-        row.put("segmentsLed", segmentsLed(status.view(), node.id()));
+        row.put("segmentsLed", ClientTopics.partitionsLedBy(status.view(), node.id()));
         Long index = raft.replicatedIndex().get(node.id());
         if (index != null) {
             row.put("replicatedIndex", index);
         }
         return row;
-    }
-
-    private static long segmentsLed(ClusterMetadata view, int node) {
-        return view.topics().values().stream()
-                .map(topic -> topic.lastSegment())
-                .filter(last -> last.state() == SegmentState.OPEN && last.leaderNode() == node)
-                .count();
     }
 }

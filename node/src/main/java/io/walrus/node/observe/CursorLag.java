@@ -3,7 +3,7 @@ package io.walrus.node.observe;
 /**
  * How far a cursor is behind.
  *
- * @param topic the topic
+ * @param topic the name of the topic, or of the partition if the topic has several
  * @param cursor its name, or {@link #SHARED}
  * @param segment where the cursor stands
  * @param offset where in that segment

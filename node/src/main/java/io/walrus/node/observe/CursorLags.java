@@ -1,7 +1,6 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -24,9 +23,7 @@ final class CursorLags {
     static CompletionStage<List<CursorLag>> of(NodeStatus node) {
         var asked = new ArrayList<CompletableFuture<List<CursorLag>>>();
         for (TopicMetadata topic : node.view().topics().values()) {
-            if (asked.size() < CURSORS_MAX
-                    && isLedHere(node, topic)
-                    && !GroupTopic.isOne(topic.name())) {
+            if (asked.size() < CURSORS_MAX && isLedHere(node, topic) && !topic.isInternal()) {
                 asked.add(lags(node, topic).toCompletableFuture());
             }
         }
@@ -62,13 +59,15 @@ final class CursorLags {
     private static CursorLag lag(
             NodeStatus node, TopicMetadata topic, String cursor, CursorPosition place) {
         long behind = 0;
+        CursorPosition from = place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
         for (SegmentMetadata segment : topic.segments()) {
-            if (segment.number() >= place.segment()) {
-                long read = segment.number() == place.segment() ? place.offset() : 0;
+            if (segment.number() >= from.segment()) {
+                long read = segment.number() == from.segment() ? from.offset() : 0;
                 behind += Math.max(0, count(node, topic, segment) - read);
             }
         }
-        return new CursorLag(topic.name(), cursor, place.segment(), place.offset(), behind);
+        return new CursorLag(
+                ClientTopics.nameOf(topic), cursor, place.segment(), place.offset(), behind);
     }
 
     private static long count(NodeStatus node, TopicMetadata topic, SegmentMetadata segment) {

@@ -2,7 +2,6 @@ package io.walrus.node.observe;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.Tags;
 import io.walrus.node.group.GroupReport;
 import java.util.EnumMap;
 import java.util.List;
@@ -17,13 +16,20 @@ final class GroupGauges {
     private static final Map<MetricName, ToDoubleFunction<GroupReport>> VALUES =
             new EnumMap<>(
                     Map.of(
-                            MetricName.GROUP_WAITING, GroupReport::waiting,
-                            MetricName.GROUP_TAKEN, GroupReport::taken,
-                            MetricName.GROUP_OVERDUE, GroupReport::overdue,
-                            MetricName.GROUP_REDELIVERED, GroupReport::redelivered,
-                            MetricName.GROUP_DEAD_LETTERS, GroupReport::deadLetters,
+                            MetricName.GROUP_WAITING,
+                            GroupReport::waiting,
+                            MetricName.GROUP_DELAYED,
+                            GroupReport::delayed,
+                            MetricName.GROUP_TAKEN,
+                            GroupReport::taken,
+                            MetricName.GROUP_OVERDUE,
+                            GroupReport::overdue,
+                            MetricName.GROUP_REDELIVERED,
+                            GroupReport::redelivered,
+                            MetricName.GROUP_DEAD_LETTERS,
+                            GroupReport::deadLetters,
                             MetricName.GROUP_OLDEST_AGE,
-                                    group -> group.oldestMillis() / MILLIS_PER_SECOND));
+                            group -> group.oldestMillis() / MILLIS_PER_SECOND));
 
     private final Map<MetricName, MultiGauge> gauges = new EnumMap<>(MetricName.class);
 
@@ -49,7 +55,7 @@ final class GroupGauges {
 
     private static MultiGauge.Row<?> row(GroupReport group, ToDoubleFunction<GroupReport> value) {
         return MultiGauge.Row.of(
-                Tags.of("topic", group.topic(), "group", group.group()),
+                NodeMetrics.labelsOf(group.topic()).and("group", group.group()),
                 value.applyAsDouble(group));
     }
 }

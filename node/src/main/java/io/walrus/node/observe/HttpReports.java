@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupReport;
 import java.util.List;
@@ -32,6 +31,7 @@ public final class HttpReports {
     private final NodeStatus status;
     private final NodeMetrics metrics;
     private final EventLog events;
+    private final KafkaGroupLags kafkaLags;
     private final MetricHistory history;
     private final TopicReports topics;
     private final LongSupplier wallMillis;
@@ -40,7 +40,12 @@ public final class HttpReports {
      * @param wallMillis a wall clock
      */
     public HttpReports(
-            NodeStatus status, NodeMetrics metrics, EventLog events, LongSupplier wallMillis) {
+            NodeStatus status,
+            NodeMetrics metrics,
+            EventLog events,
+            KafkaGroupLags kafkaLags,
+            LongSupplier wallMillis) {
+        this.kafkaLags = kafkaLags;
         this.status = status;
         this.metrics = metrics;
         this.events = events;
@@ -65,7 +70,23 @@ public final class HttpReports {
 
     /** All metrics, in the text format of Prometheus. */
     public CompletionStage<String> metricsPage() {
-        return CursorLags.of(status).thenCombine(status.groups(), metrics::page);
+        return readers()
+                .thenApply(all -> metrics.page(all.cursors(), all.groups(), all.kafkaGroups()));
+    }
+
+    private record Readers(
+            List<CursorLag> cursors, List<GroupReport> groups, List<KafkaGroupLag> kafkaGroups) {}
+
+    private CompletionStage<Readers> readers() {
+        CompletionStage<List<GroupReport>> groups = status.groups();
+        CompletionStage<List<KafkaGroupLag>> kafkaGroups = kafkaLags.reports();
+        return CursorLags.of(status)
+                .thenCompose(
+                        cursors ->
+                                groups.thenCombine(
+                                        kafkaGroups,
+                                        (workers, consumers) ->
+                                                new Readers(cursors, workers, consumers)));
     }
 
     /** Whether the node can serve, and what prevents it. */
@@ -113,15 +134,26 @@ public final class HttpReports {
         return text(all);
     }
 
-    /** Without those that hold the state of groups. */
     private Stream<TopicMetadata> topicsOfClients() {
-        return status.view().topics().values().stream()
-                .filter(topic -> !GroupTopic.isOne(topic.name()));
+        return ClientTopics.of(status.view());
     }
 
-    /** One topic with all its segments; empty if this node does not know it. */
+    /** One topic or partition with its segments; empty if this node does not know it. */
     public Optional<String> topic(String name) {
-        return status.view().topic(name).map(topics::full).map(HttpReports::text);
+        return find(name)
+                .map(
+                        found ->
+                                found.topicName().equals(name)
+                                        ? topics.full(found)
+                                        : topics.fullPartition(found))
+                .map(HttpReports::text);
+    }
+
+    /** The partition with that name, or partition 0 of the topic; empty for a malformed name. */
+    public Optional<TopicMetadata> find(String name) {
+        return status.view()
+                .topic(name.endsWith("@0") ? name.substring(0, name.length() - 2) : name)
+                .filter(found -> found.partition() == 0 || found.name().equals(name));
     }
 
     /** The shared cursors of the topics that this node leads. */
@@ -132,6 +164,17 @@ public final class HttpReports {
     /** The groups whose coordinator this node is. */
     public CompletionStage<String> groups() {
         return status.groups().thenApply(groups -> text(JSON.valueToTree(groups)));
+    }
+
+    /** The Kafka consumer groups whose coordinator this node is, with their offsets and lag. */
+    public CompletionStage<String> kafkaGroups() {
+        return kafkaLags.reports().thenApply(groups -> text(kafkaGroupsNode(groups)));
+    }
+
+    private static ArrayNode kafkaGroupsNode(List<KafkaGroupLag> groups) {
+        ArrayNode all = NODES.arrayNode();
+        groups.forEach(group -> all.add(group.toJson()));
+        return all;
     }
 
     /** What happened after an event's number, oldest first. */
@@ -153,14 +196,10 @@ public final class HttpReports {
 
     /** Everything that the console shows, with the events after a number. */
     public CompletionStage<String> live(long eventsAfter) {
-        return CursorLags.of(status)
-                .thenCombine(
-                        status.groups(),
-                        (lags, groups) -> text(liveReport(lags, groups, eventsAfter)));
+        return readers().thenApply(all -> text(liveReport(all, eventsAfter)));
     }
 
-    private ObjectNode liveReport(
-            List<CursorLag> lags, List<GroupReport> groups, long eventsAfter) {
+    private ObjectNode liveReport(Readers readers, long eventsAfter) {
         recordEvents();
         ObjectNode report = NODES.objectNode();
         List<MetricHistory.Sample> samples = history.samples();
@@ -170,18 +209,14 @@ public final class HttpReports {
         ArrayNode shown = report.putArray("topics");
         topicsOfClients().limit(LIVE_TOPICS_MAX).forEach(topic -> shown.add(topics.recent(topic)));
         report.put("topicCount", topicsOfClients().count());
-        report.set("cursors", JSON.valueToTree(lags));
-        report.set("groups", JSON.valueToTree(groups));
+        report.set("cursors", JSON.valueToTree(readers.cursors()));
+        report.set("groups", JSON.valueToTree(readers.groups()));
+        report.set("kafkaGroups", kafkaGroupsNode(readers.kafkaGroups()));
         report.set("events", JSON.valueToTree(events.after(eventsAfter)));
         report.set(
                 "beat",
                 samples.isEmpty() ? null : JSON.valueToTree(samples.get(samples.size() - 1)));
         return report;
-    }
-
-    /** True if this node knows the topic. */
-    public boolean knows(String topic) {
-        return status.view().topic(topic).map(TopicMetadata::name).isPresent();
     }
 
     private static String text(JsonNode json) {

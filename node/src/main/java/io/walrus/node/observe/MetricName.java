@@ -89,6 +89,11 @@ enum MetricName {
                     + " (shared)"),
     GROUP_WAITING(
             "group.waiting", Type.GAUGE, "", "Entries of a group that are waiting for a worker"),
+    GROUP_DELAYED(
+            "group.delayed",
+            Type.GAUGE,
+            "",
+            "Waiting entries of a group that are known to have a not-before time in the future"),
     GROUP_TAKEN("group.taken", Type.GAUGE, "", "Entries of a group that workers currently hold"),
     GROUP_OVERDUE(
             "group.overdue",
@@ -106,7 +111,20 @@ enum MetricName {
             "",
             "Entries of a group that reached the delivery limit and have not been redriven"),
     GROUP_OLDEST_AGE(
-            "group.oldest.age", Type.GAUGE, "seconds", "Age of a group's oldest unfinished entry"),
+            "group.oldest.age",
+            Type.GAUGE,
+            "seconds",
+            "Age of a group's oldest unfinished entry that is not delayed"),
+    KAFKA_GROUP_LAG(
+            "kafka.group.lag",
+            Type.GAUGE,
+            "",
+            "Entries after the committed offsets of a Kafka consumer group, summed over the partitions of a topic"),
+    KAFKA_GROUP_PARTITION_LAG_MAX(
+            "kafka.group.partition.lag.max",
+            Type.GAUGE,
+            "",
+            "Largest lag of a Kafka consumer group in any one partition of a topic"),
     CONNECTIONS("connections", Type.GAUGE, "", "Open client connections"),
     CONNECTIONS_REFUSED(
             "connections.refused",
@@ -145,8 +163,13 @@ enum MetricName {
             Type.COUNTER,
             "",
             "HTTP connections closed because no complete request arrived within httpRequestMillis"),
-    TOPICS("topics", Type.GAUGE, "", "Topics in the cluster"),
-    LED_SEGMENTS("segments.led", Type.GAUGE, "", "Open segments that this node leads"),
+    TOPICS("topics", Type.GAUGE, "", "Topics in the cluster, excluding internal topics"),
+    PARTITIONS("partitions", Type.GAUGE, "", "Partitions of those topics"),
+    LED_SEGMENTS(
+            "segments.led",
+            Type.GAUGE,
+            "",
+            "Open segments that this node leads, one per partition, excluding internal topics"),
     SEGMENTS_WITH_TOO_FEW_REPLICAS(
             "segments.underreplicated",
             Type.GAUGE,

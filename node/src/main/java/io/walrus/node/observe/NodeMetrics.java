@@ -11,16 +11,19 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.walrus.metadata.SegmentState;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.Partition;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -62,6 +65,8 @@ public final class NodeMetrics implements StorageObserver {
     private final Counter fenced;
     private final MultiGauge lags;
     private final GroupGauges groups;
+    private final MultiGauge kafkaLags;
+    private final MultiGauge kafkaPartitionLags;
 
     public NodeMetrics(NodeStatus status, EventLog events) {
         this.status = status;
@@ -74,10 +79,9 @@ public final class NodeMetrics implements StorageObserver {
         rollovers = counter(MetricName.ROLLOVERS);
         failed = counter(MetricName.APPENDS_FAILED);
         fenced = counter(MetricName.FENCED_WRITES);
-        lags =
-                MultiGauge.builder(MetricName.CURSOR_LAG.id)
-                        .description(MetricName.CURSOR_LAG.help)
-                        .register(registry);
+        lags = multiGauge(MetricName.CURSOR_LAG);
+        kafkaLags = multiGauge(MetricName.KAFKA_GROUP_LAG);
+        kafkaPartitionLags = multiGauge(MetricName.KAFKA_GROUP_PARTITION_LAG_MAX);
         groups = new GroupGauges(registry);
         count(MetricName.APPENDED_ENTRIES, node -> entries.sum());
         count(MetricName.REPEATED_ENTRIES, node -> repeats.sum());
@@ -110,8 +114,11 @@ public final class NodeMetrics implements StorageObserver {
 
     private void registerCluster() {
         gauge(MetricName.LEASE_LEFT, node -> Math.max(0, node.leaseNanosLeft()) / NANOS_PER_SECOND);
-        gauge(MetricName.TOPICS, node -> node.view().topics().size());
-        gauge(MetricName.LED_SEGMENTS, NodeMetrics::segmentsLed);
+        gauge(MetricName.TOPICS, node -> ClientTopics.of(node.view()).count());
+        gauge(MetricName.PARTITIONS, node -> ClientTopics.partitions(node.view()).count());
+        gauge(
+                MetricName.LED_SEGMENTS,
+                node -> ClientTopics.partitionsLedBy(node.view(), node.facts().nodeId()));
         gauge(MetricName.LIVE_NODES, node -> node.liveNodes().size());
         gauge(MetricName.RAFT_LEADER, node -> node.raft().leader());
         gauge(MetricName.RAFT_TERM, node -> node.raft().term());
@@ -153,12 +160,8 @@ public final class NodeMetrics implements StorageObserver {
         }
     }
 
-    private static double segmentsLed(NodeStatus node) {
-        return node.view().topics().values().stream()
-                .map(topic -> topic.lastSegment())
-                .filter(last -> last.state() == SegmentState.OPEN)
-                .filter(last -> last.leaderNode() == node.facts().nodeId())
-                .count();
+    private MultiGauge multiGauge(MetricName name) {
+        return MultiGauge.builder(name.id).description(name.help).register(registry);
     }
 
     private Timer timer(MetricName name) {
@@ -261,21 +264,43 @@ public final class NodeMetrics implements StorageObserver {
     }
 
     /** All metrics in Prometheus' text format, version 0.0.4. */
-    public String page(List<CursorLag> cursors, List<GroupReport> reports) {
+    public String page(
+            List<CursorLag> cursors, List<GroupReport> reports, List<KafkaGroupLag> kafkaGroups) {
+        show(kafkaLags, kafkaGroups, KafkaGroupLag::lag);
+        show(kafkaPartitionLags, kafkaGroups, KafkaGroupLag::partitionLagMax);
         groups.show(reports);
         lags.register(
                 cursors.stream()
                         .map(
                                 lag ->
                                         MultiGauge.Row.of(
-                                                Tags.of(
-                                                        "topic",
-                                                        lag.topic(),
-                                                        "cursor",
-                                                        lag.cursor()),
+                                                labelsOf(lag.topic()).and("cursor", lag.cursor()),
                                                 lag.lag()))
                         .toList(),
                 true);
-        return registry.scrape();
+        // Micrometer requires the same labels in all rows; to Prometheus, an empty label is absent.
+        return registry.scrape().replace(",partition=\"\"", "");
+    }
+
+    /**
+     * A group whose lag is not completely known has no row, because a partial sum would mislead.
+     */
+    private static void show(
+            MultiGauge gauge,
+            List<KafkaGroupLag> groups,
+            Function<KafkaGroupLag, OptionalLong> value) {
+        var rows = new ArrayList<MultiGauge.Row<?>>();
+        for (KafkaGroupLag group : groups) {
+            Tags labels = Tags.of("group", group.group(), "topic", group.topic());
+            value.apply(group).ifPresent(lag -> rows.add(MultiGauge.Row.of(labels, lag)));
+        }
+        gauge.register(rows, true);
+    }
+
+    /** The labels for {@code orders} or {@code orders@2}; the former has an empty partition. */
+    static Tags labelsOf(String name) {
+        Partition partition = Partition.of(name);
+        String index = partition.topic().equals(name) ? "" : Integer.toString(partition.index());
+        return Tags.of("topic", partition.topic(), "partition", index);
     }
 }

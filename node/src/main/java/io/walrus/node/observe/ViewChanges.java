@@ -22,26 +22,46 @@ final class ViewChanges {
         nodes(before, after, sink);
         for (TopicMetadata topic : after.topics().values()) {
             TopicMetadata old = before.topics().get(topic.name());
-            if (old == topic) {
+            if (old == topic || topic.isInternal()) {
                 continue;
             }
             if (old == null || old.id() != topic.id()) {
-                sink.happened(
-                        "topic",
-                        topic.name(),
-                        1,
-                        "topic created with node %d as its leader"
-                                .formatted(topic.segments().get(0).leaderNode()));
+                created(topic, sink);
                 segments(Optional.empty(), topic, sink);
             } else {
                 segments(Optional.of(old), topic, sink);
                 removed(old, topic, sink);
+                grown(old, topic, sink);
             }
         }
-        for (String name : before.topics().keySet()) {
-            if (!after.topics().containsKey(name)) {
-                sink.happened("topic", name, 0, "topic deleted");
-            }
+        ClientTopics.of(before)
+                .map(TopicMetadata::name)
+                .filter(name -> !after.topics().containsKey(name))
+                .forEach(name -> sink.happened("topic", name, 0, "topic deleted"));
+    }
+
+    /** A topic is one event, however many partitions it has. */
+    private static void created(TopicMetadata topic, Sink sink) {
+        if (topic.partition() == 0) {
+            sink.happened(
+                    "topic",
+                    topic.name(),
+                    1,
+                    topic.partitions() > 1
+                            ? "topic created with %d partitions".formatted(topic.partitions())
+                            : "topic created with node %d as its leader"
+                                    .formatted(topic.segments().get(0).leaderNode()));
+        }
+    }
+
+    private static void grown(TopicMetadata old, TopicMetadata topic, Sink sink) {
+        if (topic.partition() == 0 && topic.partitions() > old.partitions()) {
+            sink.happened(
+                    "topic",
+                    topic.name(),
+                    0,
+                    "the number of partitions grew from %d to %d"
+                            .formatted(old.partitions(), topic.partitions()));
         }
     }
 
@@ -72,7 +92,7 @@ final class ViewChanges {
         if (first > old.firstSegment().number()) {
             sink.happened(
                     "retention",
-                    topic.name(),
+                    ClientTopics.nameOf(topic),
                     0,
                     "retention removed %s; the topic now starts at segment %d"
                             .formatted(
@@ -110,14 +130,14 @@ final class ViewChanges {
         if (segment.state() == SegmentState.SEALING) {
             sink.happened(
                     "failover",
-                    topic.name(),
+                    ClientTopics.nameOf(topic),
                     opened,
                     "node %d stopped responding and lost the leadership of segment %d; %s"
                             .formatted(segment.leaderNode(), segment.number(), next));
         } else if (was == SegmentState.SEALING) {
             sink.happened(
                     "sealed",
-                    topic.name(),
+                    ClientTopics.nameOf(topic),
                     0,
                     "node %d reported the entry count of segment %d: %d"
                             .formatted(
@@ -127,7 +147,7 @@ final class ViewChanges {
         } else {
             sink.happened(
                     "rollover",
-                    topic.name(),
+                    ClientTopics.nameOf(topic),
                     opened,
                     "node %d sealed segment %d at %d entries; %s"
                             .formatted(

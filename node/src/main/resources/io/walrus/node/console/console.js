@@ -8,7 +8,7 @@ import * as tables from './tables.js';
 const EVENTS_KEPT = 1000;
 
 const browser = new Browser();
-const map = new SegmentMap((topic, segment) => browser.enter(topic, segment));
+const map = new SegmentMap((topic, segment, offset) => browser.enter(topic, segment, offset));
 const charts = new Charts();
 let events = [];
 let life = null;
@@ -25,6 +25,7 @@ function show(picture) {
   if (picture.beat) charts.add([picture.beat]);
   tables.cursors(picture.cursors);
   tables.groups(picture.groups);
+  tables.kafkaGroups(picture.kafkaGroups);
   tables.cluster(picture.cluster);
   tables.disk(picture.node);
   tables.events(events);

@@ -6,6 +6,11 @@ const colour = node => String((node - 1) % COLOURS);
 
 const entries = number => number === 1 ? 'entry' : 'entries';
 
+const totals = topic => `${count(topic.segmentCount)} segment${topic.segmentCount === 1 ? '' : 's'}, ${count(topic.sealedEntries)} sealed ${entries(topic.sealedEntries)}`;
+
+/** Events from the time when a topic had one partition use its plain name. */
+const storedName = name => name.replace(/@0$/, '');
+
 const nodes = ids => `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
 
 export class SegmentMap {
@@ -15,6 +20,8 @@ export class SegmentMap {
     this.steps = [];
     this.isNow = true;
     this.focused = null;
+    /** The expanded topics, with their partitions as last fetched. */
+    this.expanded = new Map();
     const when = byId('when');
     when.addEventListener('input', () => this.goTo(when.value));
     byId('rows').addEventListener('keydown', event => this.move(event));
@@ -40,15 +47,40 @@ export class SegmentMap {
     when.max = this.steps.length;
     when.disabled = this.steps.length === 0;
     if (this.isNow) when.value = this.steps.length;
+    for (const name of [...this.expanded.keys()]) {
+      if (this.topics.some(topic => topic.name === name && topic.partitions > 1)) this.fetchPartitions(name); else this.expanded.delete(name);
+    }
+    this.draw();
+  }
+
+  toggle(name) {
+    if (!this.expanded.delete(name)) {
+      this.expanded.set(name, {partitions: [], isFetching: false});
+      this.fetchPartitions(name);
+    }
+    this.draw();
+  }
+
+  async fetchPartitions(name) {
+    const state = this.expanded.get(name);
+    if (state.isFetching) return;
+    state.isFetching = true;
+    try {
+      const response = await fetch(`/api/v1/topics/${encodeURIComponent(name)}`);
+      state.partitions = (await response.json()).partitionDetails ?? state.partitions;
+    } catch {
+      // The status line reports a node that does not respond, and the next picture tries again.
+    }
+    state.isFetching = false;
     this.draw();
   }
 
   /** How many segments a topic had behind step number `at`. */
   sizeAt(topic, at) {
     if (this.isNow) return Infinity;
-    const name = topic.name;
-    for (let i = at - 1; i >= 0; i--) if (this.steps[i].topic === name) return this.steps[i].segments;
-    const later = this.steps.slice(at).find(step => step.topic === name);
+    const name = storedName(topic.name);
+    for (let i = at - 1; i >= 0; i--) if (storedName(this.steps[i].topic) === name) return this.steps[i].segments;
+    const later = this.steps.slice(at).find(step => storedName(step.topic) === name);
     return later ? later.segments - 1 : Infinity;
   }
 
@@ -62,7 +94,7 @@ export class SegmentMap {
       return;
     }
     const active = document.activeElement?.dataset?.key;
-    const rows = this.topics.map(topic => this.row(topic, at)).filter(row => row);
+    const rows = this.topics.flatMap(topic => topic.partitions > 1 ? this.partitionRows(topic, at) : [this.row(topic, at)]).filter(row => row);
     if (this.topicCount > this.topics.length) {
       rows.push(empty(`${count(this.topicCount - this.topics.length)} more topics are listed at /api/v1/topics`));
     }
@@ -71,20 +103,35 @@ export class SegmentMap {
     const stop = cells.find(cell => cell.dataset.key === (active ?? this.focused)) ?? cells[cells.length - 1];
     if (stop) stop.tabIndex = 0;
     fill(byId('rows'), ...rows);
-    if (active && document.activeElement?.dataset?.key !== active) this.cells().find(cell => cell.dataset.key === active)?.focus();
+    if (active && document.activeElement?.dataset?.key !== active) byId('rows').querySelector(`[data-key="${CSS.escape(active)}"]`)?.focus();
   }
 
-  row(topic, at) {
+  /** One row for the topic and, if it is expanded, one for each partition. */
+  partitionRows(topic, at) {
+    if (this.sizeAt(topic, at) === 0) return [];
+    const partitions = this.expanded.get(topic.name)?.partitions;
+    const toggle = el('button', {type: 'button', className: 'toggle', 'data-key': topic.name, 'aria-expanded': String(partitions !== undefined)}, `${count(topic.partitions)} partitions`);
+    const cells = partitions || !this.isNow ? [] : topic.openSegments.map((segment, i) => this.cell({name: `${topic.name}@${i}`}, segment, false));
+    if (cells.length > 0 && topic.partitions > cells.length) cells.push(el('span', {className: 'more'}, `${count(topic.partitions - cells.length)} more`));
+    const rows = [el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, toggle, el('small', {}, totals(topic)), el('small', {}, `keeps ${topic.retention}`)), el('div', {className: 'cells'}, ...cells))];
+    rows.push(...(partitions ?? []).map(partition => this.row(partition, at, true)));
+    if (partitions?.length > 0 && topic.partitions > partitions.length) {
+      rows.push(empty(`The other ${count(topic.partitions - partitions.length)} partitions are at /api/v1/topics/${topic.name}@NUMBER`));
+    }
+    return rows;
+  }
+
+  row(topic, at, isPartition = false) {
     const size = this.sizeAt(topic, at);
     const shown = topic.segments.filter(segment => segment.number <= size);
     if (shown.length === 0 && size !== Infinity) return null;
     const first = topic.segments[0].number;
     const cells = shown.map((segment, i) => this.cell(topic, segment, !this.isNow && i === shown.length - 1));
     if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} earlier`));
-    const about = `${count(topic.segmentCount)} segment${topic.segmentCount === 1 ? '' : 's'}, ${count(topic.sealedEntries)} sealed ${entries(topic.sealedEntries)}`;
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
     const where = holders.length > 0 ? `on ${nodes(holders)}` : 'not on any node';
-    return el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, el('small', {}, about), el('small', {}, where), el('small', {}, `keeps ${topic.retention}`)), el('div', {className: 'cells'}, ...cells));
+    const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${topic.retention}`])];
+    return el('div', {className: isPartition ? 'row partition' : 'row'}, el('div', {className: 'name'}, topic.name, ...about.map(text => el('small', {}, text))), el('div', {className: 'cells'}, ...cells));
   }
 
   cell(topic, segment, wasOpen) {
@@ -94,7 +141,7 @@ export class SegmentMap {
       + (segment.replicas.length > 0 ? `, on ${nodes(segment.replicas)}` : ', not on any node')
       + (segment.missingReplicas > 0 ? `, ${segment.missingReplicas} replica${segment.missingReplicas === 1 ? '' : 's'} missing` : '');
     return el('button', {type: 'button', className: 'cell', tabIndex: -1, 'data-state': state, 'data-missing': String(segment.missingReplicas), 'data-leader': colour(segment.leader),
-      'data-key': `${topic.name} ${segment.number}`, 'data-says': says, 'aria-label': says}, String(segment.leader));
+      'data-key': `${topic.name} ${segment.number}`, 'data-start': String(segment.firstOffset ?? 0), 'data-says': says, 'aria-label': says}, String(segment.leader));
   }
 
   legend() {
@@ -114,7 +161,7 @@ export class SegmentMap {
   choose(target) {
     if (!target.dataset?.key) return;
     const [name, number] = target.dataset.key.split(' ');
-    this.onChoose(name, Number(number));
+    if (number === undefined) this.toggle(name); else this.onChoose(name, Number(number), Number(target.dataset.start));
   }
 
   move(event) {
@@ -122,7 +169,7 @@ export class SegmentMap {
     const at = cells.indexOf(event.target);
     if (at < 0) return;
     const row = [...event.target.parentElement.querySelectorAll('button.cell')];
-    const rows = [...byId('rows').querySelectorAll('.cells')];
+    const rows = [...byId('rows').querySelectorAll('.cells')].filter(cells => cells.querySelector('button.cell'));
     const rowAt = rows.indexOf(event.target.parentElement);
     const inRow = row.indexOf(event.target);
     const there = cells => cells?.querySelectorAll('button.cell');
@@ -137,6 +184,7 @@ export class SegmentMap {
 
   /** The map is one stop for Tab: the cell that had the focus last. */
   stopAt(cell) {
+    if (!cell.classList.contains('cell')) return;
     for (const other of this.cells()) other.tabIndex = other === cell ? 0 : -1;
   }
 }

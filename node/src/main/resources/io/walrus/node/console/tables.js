@@ -2,6 +2,7 @@
 import {byId, bytes, clock, count, dayAndClock, el, empty, fill, micros, table} from './look.js';
 
 const EVENTS_SHOWN = 100;
+const OFFSETS_SHOWN = 200;
 
 export function tiles(picture) {
   const beat = picture.beat ?? {};
@@ -49,8 +50,19 @@ export function groups(list) {
   const sorted = [...list].sort((a, b) => b.waiting - a.waiting || a.topic.localeCompare(b.topic) || a.group.localeCompare(b.group));
   fill(byId('groups'), sorted.length === 0
     ? empty('This node does not coordinate any groups. Run "walrus group list TOPIC" to list the groups of a topic.')
-    : table(['topic', 'group', 'waiting', 'in flight', 'overdue', 'redelivered', 'dead letters', 'missed', 'oldest', 'order'], sorted.map(one => [
-      one.topic, one.group, ...[one.waiting, one.taken, one.overdue, one.redelivered, one.deadLetters, one.missed].map(count), `${count(Math.round(one.oldestMillis / 1000))} s`, one.byKey ? 'by key' : '']), [2, 3, 4, 5, 6, 7, 8]));
+    : table(['topic', 'group', 'waiting', 'delayed', 'in flight', 'overdue', 'redelivered', 'dead letters', 'missed', 'oldest', 'order'], sorted.map(one => [
+      one.topic, one.group, ...[one.waiting, one.delayed, one.taken, one.overdue, one.redelivered, one.deadLetters, one.missed].map(count), `${count(Math.round(one.oldestMillis / 1000))} s`, one.byKey ? 'by key' : '']), [2, 3, 4, 5, 6, 7, 8, 9]));
+}
+
+/** The groups that are furthest behind come first. A group with several partitions has a row with its total lag. */
+export function kafkaGroups(list) {
+  byId('kafka').hidden = list.length === 0;
+  const sorted = [...list].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0) || a.group.localeCompare(b.group) || a.topic.localeCompare(b.topic));
+  const numbers = offset => [String(offset.partition), count(offset.committed), count(offset.end), count(offset.lag)];
+  const rows = sorted.flatMap(one => one.offsets.length === 1 ? [[one.group, one.topic, ...numbers(one.offsets[0])]]
+    : [[one.group, one.topic, 'total', '', '', count(one.lag)], ...one.offsets.map(offset => ['', '', ...numbers(offset)])]);
+  fill(byId('kafka-groups'), table(['group', 'topic', 'partition', 'committed offset', 'end offset', 'lag'], rows.slice(0, OFFSETS_SHOWN), [2, 3, 4, 5]),
+    ...(rows.length > OFFSETS_SHOWN ? [empty('The remaining offsets are listed at /api/v1/kafka-groups')] : []));
 }
 
 export function cluster(cluster) {

@@ -6,6 +6,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What the HTTP port tells, from a node with knobs. */
@@ -14,7 +15,12 @@ class HttpReportsTest {
     private final FakeNodeStatus status = new FakeNodeStatus();
     private final EventLog events = new EventLog(() -> 0);
     private final HttpReports reports =
-            new HttpReports(status, new NodeMetrics(status, events), events, () -> 0);
+            new HttpReports(
+                    status,
+                    new NodeMetrics(status, events),
+                    events,
+                    new KafkaGroupLags(List::of, (request, answer) -> {}),
+                    () -> 0);
 
     @Test
     void eventsBetweenTwoSamplesAreReported() {

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +35,14 @@ class MetricNamesTest {
                                 List.of(
                                         new GroupReport(
                                                 "t", "g", 1, 0, 0, 2, 3, 4, 5, 0, 6, 1, 0, 9,
-                                                "dead", false))))
+                                                "dead", false)),
+                                List.of(
+                                        new KafkaGroupLag(
+                                                "g",
+                                                "t",
+                                                List.of(
+                                                        new KafkaGroupLag.Offset(
+                                                                0, 1, OptionalLong.of(3)))))))
                 .results()
                 .forEach(type -> served.put(type.group(1), type.group(2)));
         Map<String, String> declared = new HashMap<>();

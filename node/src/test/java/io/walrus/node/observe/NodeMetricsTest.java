@@ -23,7 +23,7 @@ class NodeMetricsTest {
     }
 
     private String failures() {
-        return metrics.page(List.of(), List.of())
+        return metrics.page(List.of(), List.of(), List.of())
                 .lines()
                 .filter(line -> line.startsWith("walrus_appends_failed_total"))
                 .findFirst()

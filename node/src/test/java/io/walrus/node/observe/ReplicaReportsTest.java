@@ -28,7 +28,13 @@ class ReplicaReportsTest {
     private final FakeNodeStatus status = new FakeNodeStatus();
     private final EventLog events = new EventLog(() -> 0);
     private final NodeMetrics metrics = new NodeMetrics(status, events);
-    private final HttpReports http = new HttpReports(status, metrics, events, () -> 0);
+    private final HttpReports http =
+            new HttpReports(
+                    status,
+                    metrics,
+                    events,
+                    new KafkaGroupLags(List::of, (request, answer) -> {}),
+                    () -> 0);
     private final NodeReports reports =
             new NodeReports(
                     new NodeReports.Server("0", 1, 0, List.of()),
@@ -56,7 +62,7 @@ class ReplicaReportsTest {
                 .hasToString(
                         "{\"count\":1,\"longest\":[{\"operation\":\"seal\",\"topic\":\"orders\","
                                 + "\"segment\":7,\"millis\":12000,\"cause\":\"no space\"}]}");
-        assertThat(metrics.page(List.of(), List.of()).lines())
+        assertThat(metrics.page(List.of(), List.of(), List.of()).lines())
                 .anyMatch(
                         line ->
                                 line.startsWith("walrus_segments_stalled")
@@ -174,7 +180,7 @@ class ReplicaReportsTest {
     }
 
     private double metric(String name) {
-        return metrics.page(List.of(), List.of())
+        return metrics.page(List.of(), List.of(), List.of())
                 .lines()
                 .filter(line -> line.startsWith(name + "{"))
                 .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1)))

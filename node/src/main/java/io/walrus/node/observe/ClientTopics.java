@@ -1,0 +1,36 @@
+package io.walrus.node.observe;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.Partition;
+import java.util.stream.Stream;
+
+/** The topics as clients know them: without internal topics, and with their partitions together. */
+final class ClientTopics {
+
+    private ClientTopics() {}
+
+    /** Partition 0 of each topic. */
+    static Stream<TopicMetadata> of(ClusterMetadata view) {
+        return partitions(view).filter(partition -> partition.partition() == 0);
+    }
+
+    static Stream<TopicMetadata> partitions(ClusterMetadata view) {
+        return view.topics().values().stream().filter(partition -> !partition.isInternal());
+    }
+
+    static long partitionsLedBy(ClusterMetadata view, int node) {
+        return partitions(view)
+                .map(TopicMetadata::lastSegment)
+                .filter(last -> last.state() == SegmentState.OPEN && last.leaderNode() == node)
+                .count();
+    }
+
+    /** The name with which a client addresses this partition alone. */
+    static String nameOf(TopicMetadata partition) {
+        return partition.partitions() > 1
+                ? Partition.of(partition.name()).name()
+                : partition.name();
+    }
+}
