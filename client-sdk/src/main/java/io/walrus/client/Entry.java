@@ -36,6 +36,22 @@ public record Entry(
                 TopicRecord.NO_TIME, StoredRecord.NO_OFFSET, TopicRecord.of(payload));
     }
 
+    /**
+     * Decodes a record of a reply. One without flags, which is a plain entry, needs no parsing.
+     *
+     * @throws IllegalArgumentException if the bytes are not a stored record
+     */
+    static StoredRecord decode(Buffer stored) {
+        int flagsAt = StoredRecord.PREFIX_BYTES;
+        if (stored.length() <= flagsAt || stored.getByte(flagsAt) != 0) {
+            return StoredRecord.decode(stored);
+        }
+        return new StoredRecord(
+                stored.getLong(0),
+                stored.getLong(Long.BYTES),
+                TopicRecord.of(stored.slice(flagsAt + 1, stored.length())));
+    }
+
     @Override
     public Place place() {
         return new Place(segment, offset);

@@ -24,19 +24,18 @@ final class SegmentLookup {
      */
     record Found(long topicId, int segment, NodeConnection connection, int partitions) {}
 
-    private final String topic;
     private final LeaderConnections leaders;
     private final Incarnations incarnations;
 
-    SegmentLookup(String topic, LeaderConnections leaders, Incarnations incarnations) {
-        this.topic = topic;
+    SegmentLookup(LeaderConnections leaders, Incarnations incarnations) {
+
         this.leaders = leaders;
         this.incarnations = incarnations;
     }
 
     /** Where the next append goes. */
-    Future<Found> openSegment() {
-        var question = new Command.State(topic);
+    Future<Found> openSegment(String name) {
+        var question = new Command.State(name);
         return leaders.ask(question).transform(answer -> found(question, answer));
     }
 

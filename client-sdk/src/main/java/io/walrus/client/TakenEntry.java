@@ -47,7 +47,7 @@ public record TakenEntry(
     static TakenEntry of(Buffer taken, boolean isRecord, int partition, Incarnation ids) {
         Receipt receipt = Receipt.of(taken);
         Buffer rest = Receipt.payloadOf(taken);
-        StoredRecord stored = isRecord ? StoredRecord.decode(rest) : Entry.plain(rest);
+        StoredRecord stored = isRecord ? Entry.decode(rest) : Entry.plain(rest);
         return new TakenEntry(
                 new Place(receipt.segment(), receipt.offset()),
                 receipt.deliveries(),

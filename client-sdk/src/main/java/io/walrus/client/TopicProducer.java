@@ -85,7 +85,7 @@ final class TopicProducer {
         this.owner = owner;
         this.any = any;
         this.leaders = leaders;
-        this.lookup = new SegmentLookup(topic, leaders, new Incarnations(owner::nowNanos));
+        this.lookup = new SegmentLookup(leaders, new Incarnations(owner::nowNanos));
         this.timeouts = new AppendTimeouts(owner, appends, this::giveUp, this::advance);
         this.stalls = new StallDetector(owner, appends::isAnySent, this::onStall);
         this.unavailable = new UnavailableSegments(Math.min(SILENT_MILLIS, owner.tryMillis()));
@@ -175,7 +175,7 @@ final class TopicProducer {
 
     private void findOpenSegment() {
         isPaused = true;
-        lookup.openSegment().onComplete(this::onOpenSegment, this::onLookupFailed);
+        lookup.openSegment(partitionName).onComplete(this::onOpenSegment, this::onLookupFailed);
     }
 
     private void onOpenSegment(SegmentLookup.Found found) {
@@ -285,7 +285,7 @@ final class TopicProducer {
         NodeConnection silent = connection;
         int before = segment;
         if (isNumberingSupported) {
-            lookup.openSegment()
+            lookup.openSegment(partitionName)
                     .onSuccess(
                             found -> {
                                 if (found.segment() > before) {

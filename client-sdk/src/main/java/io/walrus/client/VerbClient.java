@@ -33,7 +33,11 @@ final class VerbClient implements WalrusClient {
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
     private final RecordFallback fallback = new RecordFallback(System::nanoTime);
-    private final PartitionCounts counts = new PartitionCounts(this::partitions, System::nanoTime);
+
+    /** Asks partition 0, because the state of a whole topic grows with its partitions. */
+    private final PartitionCounts counts =
+            new PartitionCounts(topic -> partitions(Partition.of(topic).name()), System::nanoTime);
+
     private final PartitionRouter router;
 
     /** Null where appends are sent as they are. */
@@ -459,7 +463,7 @@ final class VerbClient implements WalrusClient {
 
     private static StoredRecord decode(Buffer entry) {
         try {
-            return StoredRecord.decode(entry);
+            return Entry.decode(entry);
         } catch (IllegalArgumentException malformed) {
             throw new UnexpectedReply("the reply is malformed: " + malformed.getMessage());
         }

@@ -37,6 +37,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,7 +59,7 @@ class ClientPartitionsTest {
 
     @BeforeAll
     static void startNode(@TempDir Path dir) {
-        node = NodeFixture.start(dir);
+        node = NodeFixture.start(dir, draft -> draft.kafkaPort = 0);
     }
 
     @AfterAll
@@ -351,6 +354,39 @@ class ClientPartitionsTest {
                                 message.partition()
                                         == Partitioner.ofKey(
                                                 Buffer.buffer(key(message.body())), 4));
+    }
+
+    @Test
+    void kafkaRecordArrivesOnTheBusInThePartitionOfItsKey() throws Exception {
+        DurableEventBus bus =
+                DurableEventBus.create(
+                        app.vertx, client, new DurableEventBusOptions().setPartitions(7));
+        List<DurableMessage<Buffer>> received = new CopyOnWriteArrayList<>();
+        await(
+                bus.<Buffer>consumer(
+                        topic, message -> Future.succeededFuture(received.add(message))));
+        var record = new ProducerRecord<>(topic, "order-17", "two eggs");
+        record.headers().add("tenant", Buffer.buffer("north").getBytes());
+
+        try (var producer =
+                new KafkaProducer<>(
+                        Map.<String, Object>of(
+                                "bootstrap.servers", node.node().kafkaBootstrapServers()),
+                        new StringSerializer(),
+                        new StringSerializer())) {
+            producer.send(record).get();
+        }
+
+        Awaitility.await().until(() -> !received.isEmpty());
+        DurableMessage<Buffer> message = received.get(0);
+        assertThat(message.body()).hasToString("two eggs");
+        assertThat(message.headers().get(DurableEventBus.KEY)).isEqualTo("order-17");
+        assertThat(message.headers().get("tenant")).isEqualTo("north");
+        assertThat(message.partition())
+                .isEqualTo(
+                        await(client.appendRecord(topic, TopicRecord.of("order-17", "more")))
+                                .partition()
+                                .index());
     }
 
     private List<RecordPlace> append(int from, int to) {

@@ -8,6 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.BlockingClient;
+import io.walrus.client.DeadLetter;
 import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.RecordEntry;
@@ -17,6 +18,7 @@ import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.TopicWriter;
 import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
 import io.walrus.client.bus.DurableDeliveryOptions;
 import io.walrus.client.bus.DurableEventBus;
 import io.walrus.client.bus.DurableEventBusOptions;
@@ -117,6 +119,43 @@ class ClientRecordsTest {
                         new Entry(1, 0, 1, ORDER.payload()), new Entry(1, 1, 2, Buffer.buffer()));
         assertThat(taken.get(0)).isEqualTo(new TakenEntry(Place.FIRST, 1, ORDER.payload()));
         assertThat(blocking.get(topic)).contains(ORDER.payload());
+    }
+
+    @Test
+    void recordsWithLostRepliesAreStoredOnce() {
+        app.fill();
+        List<TopicRecord> records =
+                IntStream.range(0, 400)
+                        .mapToObj(i -> TopicRecord.of(i % 3 == 0 ? null : "key", "v" + i))
+                        .toList();
+        try (var proxy = new HangUpProxy(node.node().clientPort(), 2_000)) {
+            WalrusClient flaky =
+                    WalrusClient.create(
+                            app.vertx,
+                            new WalrusClientOptions()
+                                    .setAddresses(proxy.address())
+                                    .setStraightToLeaders(false)
+                                    .setRequestTimeoutMillis(60_000));
+
+            await(
+                    Future.all(
+                            records.stream()
+                                    .map(record -> flaky.appendRecord(topic, record))
+                                    .toList()));
+
+            assertThat(proxy.hangUps()).isPositive();
+        }
+        assertThat(readAll(new TopicReaderOptions())).extracting(Entry::record).isEqualTo(records);
+    }
+
+    @Test
+    void deadLetterPreservesTheRecord() {
+        var letter =
+                new DeadLetter(topic, 1, "workers", 2, 1, 0, 10, "failed", TOMBSTONE.payload());
+
+        assertThat(DeadLetter.originalOf(letter.write(TOMBSTONE))).contains(TOMBSTONE);
+        assertThat(DeadLetter.read(letter.write(TOMBSTONE).payload())).contains(letter);
+        assertThat(DeadLetter.originalOf(ORDER)).isEmpty();
     }
 
     @Test
