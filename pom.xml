@@ -293,11 +293,6 @@
         <artifactId>kafka-server-common</artifactId>
         <version>${kafka.version}</version>
       </dependency>
-      <dependency>
-        <groupId>org.apache.kafka</groupId>
-        <artifactId>kafka-metadata</artifactId>
-        <version>${kafka.version}</version>
-      </dependency>
 
       <dependency>
         <groupId>org.assertj</groupId>

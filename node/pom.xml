@@ -131,7 +131,10 @@
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- The Kafka listener. -->
+    <!--
+      The Kafka listener. Applications get these classes relocated, in the artifact with the classifier "kafka". The
+      exclusions are the parts of a broker that the group coordinator does not need here.
+    -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
@@ -141,6 +144,16 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-group-coordinator</artifactId>
       <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.fasterxml.jackson.datatype</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -151,16 +164,23 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-coordinator-common</artifactId>
       <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-server-common</artifactId>
       <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-metadata</artifactId>
-      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>net.sf.jopt-simple</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Only io.walrus.node.junit needs it; whoever tests with JUnit has it. -->
     <dependency>
@@ -297,6 +317,89 @@
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
+          <!--
+            The listener with the classes of Kafka that it reaches, all relocated, so that an application can use any
+            version of kafka-clients. The compression libraries have native code and cannot be relocated.
+          -->
+          <execution>
+            <id>kafka-listener</id>
+            <phase>package</phase>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <configuration>
+              <shadedArtifactAttached>true</shadedArtifactAttached>
+              <shadedClassifierName>kafka</shadedClassifierName>
+              <createDependencyReducedPom>false</createDependencyReducedPom>
+              <minimizeJar>true</minimizeJar>
+              <entryPoints>
+                <entryPoint>io.walrus.node.kafka.KafkaListener</entryPoint>
+              </entryPoints>
+              <artifactSet>
+                <includes>
+                  <include>org.apache.kafka:*</include>
+                  <include>com.yammer.metrics:*</include>
+                  <include>com.google.re2j:*</include>
+                  <include>com.dynatrace.hash4j:*</include>
+                </includes>
+              </artifactSet>
+              <filters>
+                <filter>
+                  <artifact>io.walrus:walrus-node</artifact>
+                  <includes>
+                    <include>io/walrus/node/kafka/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>*:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/**</exclude>
+                    <exclude>module-info.class</exclude>
+                    <exclude>LICENSE</exclude>
+                    <exclude>NOTICE</exclude>
+                    <exclude>common/**</exclude>
+                    <exclude>kafka/**</exclude>
+                  </excludes>
+                </filter>
+              </filters>
+              <relocations>
+                <relocation>
+                  <pattern>io.walrus.node.kafka</pattern>
+                  <shadedPattern>io.walrus.kafka</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.kafka</pattern>
+                  <shadedPattern>io.walrus.shaded.kafka</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.yammer.metrics</pattern>
+                  <shadedPattern>io.walrus.shaded.yammer</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.re2j</pattern>
+                  <shadedPattern>io.walrus.shaded.re2j</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.dynatrace.hash4j</pattern>
+                  <shadedPattern>io.walrus.shaded.hash4j</shadedPattern>
+                </relocation>
+              </relocations>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/kafka/LICENSE</resource>
+                  <file>${project.basedir}/../LICENSE</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/kafka/NOTICE</resource>
+                  <file>${project.basedir}/src/main/licenses/org.apache.kafka/NOTICE.txt</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/kafka/LICENSE-re2j</resource>
+                  <file>${project.basedir}/src/main/licenses/com.google.re2j/LICENSE.txt</file>
+                </transformer>
+              </transformers>
+            </configuration>
+          </execution>
           <execution>
             <id>runnable-jar</id>
             <phase>package</phase>
@@ -309,10 +412,16 @@
               <artifactSet>
                 <excludes>
                   <exclude>io.prometheus:${unused.artifact}</exclude>
+                  <!-- These come relocated, with the Kafka listener. -->
+                  <exclude>org.apache.kafka:*</exclude>
+                  <exclude>com.yammer.metrics:*</exclude>
+                  <exclude>com.google.re2j:*</exclude>
+                  <exclude>com.dynatrace.hash4j:*</exclude>
                 </excludes>
               </artifactSet>
               <extraJars>
                 <extraJar>${project.build.directory}/licences.jar</extraJar>
+                <extraJar>${project.build.directory}/${project.build.finalName}-kafka.jar</extraJar>
               </extraJars>
               <filters>
                 <filter>
@@ -329,6 +438,44 @@
                     <exclude>META-INF/*LICENSE*</exclude>
                     <exclude>META-INF/*NOTICE*</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <artifact>io.walrus:walrus-node</artifact>
+                  <excludes>
+                    <exclude>io/walrus/node/kafka/**</exclude>
+                  </excludes>
+                </filter>
+                <!-- The native code of Kafka's codecs, for Linux, macOS and Windows on x86-64 and arm64. -->
+                <filter>
+                  <artifact>com.github.luben:zstd-jni</artifact>
+                  <includes>
+                    <include>com/**</include>
+                    <include>darwin/**</include>
+                    <include>linux/amd64/**</include>
+                    <include>linux/aarch64/**</include>
+                    <include>win/amd64/**</include>
+                    <include>win/aarch64/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>at.yawk.lz4:lz4-java</artifact>
+                  <includes>
+                    <include>**/*.class</include>
+                    <include>**/amd64/**</include>
+                    <include>**/x86_64/**</include>
+                    <include>**/aarch64/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.xerial.snappy:snappy-java</artifact>
+                  <includes>
+                    <include>**/*.class</include>
+                    <include>**/VERSION</include>
+                    <include>**/Linux/x86_64/**</include>
+                    <include>**/Mac/x86_64/**</include>
+                    <include>**/Windows/x86_64/**</include>
+                    <include>**/aarch64/**</include>
+                  </includes>
                 </filter>
                 <!-- Only gzip is needed, which is a small part of this library. -->
                 <filter>

@@ -36,6 +36,12 @@
         <artifactId>walrus-node</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.walrus</groupId>
+        <artifactId>walrus-node</artifactId>
+        <version>${project.version}</version>
+        <classifier>kafka</classifier>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
