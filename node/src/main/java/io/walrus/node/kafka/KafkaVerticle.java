@@ -15,6 +15,7 @@ import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
@@ -57,6 +58,11 @@ final class KafkaVerticle extends VerticleBase {
                 .exceptionHandler(this::onHandshakeFailure)
                 .listen()
                 .onSuccess(listening -> server = listening);
+    }
+
+    /** The port that it listens on, once it is deployed. */
+    int port() {
+        return Objects.requireNonNull(server).actualPort();
     }
 
     Future<?> secure(ServerSSLOptions changed) {

@@ -29,6 +29,21 @@ class ExposedPortTest {
     }
 
     @Test
+    void openKafkaPortIsReportedToo() {
+        assertThat(ExposedPort.kafkaWarning(open(draft -> {}))).isEmpty();
+        assertThat(ExposedPort.kafkaWarning(open(draft -> draft.kafkaPort = 9092)))
+                .hasValueSatisfying(
+                        line -> assertThat(line).contains("Kafka port is open on 0.0.0.0"));
+        NodeOptions local =
+                open(
+                        draft -> {
+                            draft.kafkaPort = 9092;
+                            draft.kafkaHost = "127.0.0.1";
+                        });
+        assertThat(ExposedPort.kafkaWarning(local)).isEmpty();
+    }
+
+    @Test
     void openPortIsReportedWithBothWaysToProtectIt() {
         assertThat(ExposedPort.warning(open(draft -> {})))
                 .hasValueSatisfying(

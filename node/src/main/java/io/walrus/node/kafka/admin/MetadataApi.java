@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,9 +42,6 @@ import org.apache.kafka.common.requests.MetadataRequest;
  * itself as the controller.
  */
 final class MetadataApi {
-
-    /** After this time, a node that is cut off from the cluster answers with what it knows. */
-    private static final long CATCH_UP_MILLIS_MAX = 500;
 
     /** A request creates this many topics at most; its client asks again for the others. */
     private static final int CREATIONS_MAX = 100;
@@ -97,12 +95,7 @@ final class MetadataApi {
 
     /** Continues on the event loop, so that a large reply does not hold up a metadata thread. */
     private CompletionStage<Boolean> catchUp(KafkaRequest request) {
-        var isCurrent = new CompletableFuture<Boolean>();
-        Runnable cancel =
-                services.scheduler()
-                        .scheduleTimeout(CATCH_UP_MILLIS_MAX, () -> isCurrent.complete(false));
-        services.metadata().catchUp().thenAccept(isCurrent::complete).thenRun(cancel);
-        return Stages.onEventLoop(request, isCurrent);
+        return Stages.onEventLoop(request, services.metadata().catchUp());
     }
 
     private static List<MetadataRequestTopic> askedTopics(KafkaRequest request) {
@@ -114,7 +107,9 @@ final class MetadataApi {
                 && topics.stream().anyMatch(MetadataApi::hasId)) {
             throw new InvalidRequestException("topic ids require version 12 of Metadata");
         }
-        return topics.stream().distinct().toList();
+        Map<Object, MetadataRequestTopic> distinct = new LinkedHashMap<>();
+        topics.forEach(topic -> distinct.put(hasId(topic) ? topic.topicId() : topic.name(), topic));
+        return List.copyOf(distinct.values());
     }
 
     /** Returns the error for each named topic that still does not exist. */

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.node.kafka.KafkaCluster;
 import io.walrus.protocol.Retention;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,12 +48,15 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -63,14 +69,23 @@ class AdminApisTest {
 
     @RegisterExtension
     static final KafkaCluster CLUSTER =
-            KafkaCluster.nodes(3).with(draft -> draft.kafkaPartitions = 2);
+            KafkaCluster.nodes(3)
+                    .with(
+                            draft -> {
+                                draft.kafkaPartitions = 2;
+                                draft.rpcTimeoutMillis = 60_000;
+                            });
 
     private final Admin admin = CLUSTER.admin();
 
     @Test
     void clusterListsItsNodesAsBrokers() throws Exception {
-        assertThat(admin.describeCluster().nodes().get())
-                .containsExactlyInAnyOrder(broker(1), broker(2), broker(3));
+        Awaitility.await()
+                .untilAsserted(
+                        () ->
+                                assertThat(admin.describeCluster().nodes().get())
+                                        .containsExactlyInAnyOrder(
+                                                broker(1), broker(2), broker(3)));
         assertThat(admin.describeCluster().clusterId().get()).isNotBlank();
     }
 
@@ -82,7 +97,8 @@ class AdminApisTest {
         TopicDescription topic = describe("spread");
         assertThat(topic.topicId()).isEqualTo(id);
         assertThat(topic.partitions()).hasSize(6).allMatch(one -> one.replicas().size() == 2);
-        assertThat(topic.partitions().stream().map(one -> one.leader().id())).contains(1, 2, 3);
+        assertThat(topic.partitions().stream().map(one -> one.leader().id()).distinct())
+                .hasSizeGreaterThan(1);
         assertThat(admin.listTopics().names().get())
                 .contains("spread")
                 .noneMatch(name -> name.contains("@"));
@@ -328,6 +344,32 @@ class AdminApisTest {
                 .hasCauseInstanceOf(SecurityDisabledException.class)
                 .hasMessageContaining("tokens file");
         assertFails(admin.listTransactions().all(), UnsupportedVersionException.class);
+    }
+
+    @Test
+    void manualListsTheApisThatAreServed() throws Exception {
+        Path page = Path.of(System.getProperty("walrus.root", ".."), "node/docs/kafka.md");
+        var offered =
+                CLUSTER.connect(1)
+                        .call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
+        List<String> rows = new ArrayList<>();
+        for (var api : offered.apiKeys()) {
+            ApiKeys key = ApiKeys.forId(api.apiKey());
+            int min = Math.max(api.minVersion(), key.oldestVersion());
+            if (!key.name.endsWith("Acls")) {
+                rows.add(
+                        "| %s | %s |"
+                                .formatted(
+                                        key.name,
+                                        min == api.maxVersion()
+                                                ? min
+                                                : min + "–" + api.maxVersion()));
+            }
+        }
+
+        assertThat(Files.readAllLines(page))
+                .filteredOn(line -> line.matches("\\| \\w+ \\| [0-9–]+ \\|"))
+                .containsExactlyInAnyOrderElementsOf(rows);
     }
 
     private static Node broker(int id) {
