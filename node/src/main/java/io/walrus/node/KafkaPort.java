@@ -137,7 +137,7 @@ final class KafkaPort {
         release();
     }
 
-    /** A client cannot connect to a wildcard, so the node's other addresses stand in for it. */
+    /** A client cannot connect to a wildcard, so another address of the node replaces it. */
     private KafkaAddress addressToAdvertise() {
         Advertised given = Advertised.parse("kafka", options.kafkaAdvertise(), false);
         Optional<String> known =

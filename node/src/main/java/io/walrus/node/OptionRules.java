@@ -59,7 +59,7 @@ final class OptionRules {
     }
 
     static void checkTls(String tlsCert, String tlsKey, String tlsCa, boolean httpTls) {
-        if (tlsCert.isEmpty() != tlsKey.isEmpty() || tlsCert.isEmpty() && !tlsCa.isEmpty()) {
+        if (tlsCert.isEmpty() != tlsKey.isEmpty() || (tlsCert.isEmpty() && !tlsCa.isEmpty())) {
             throw new IllegalArgumentException(
                     "TLS requires both a certificate and its key (--tls-cert and --tls-key); got certificate '%s', key '%s', CA '%s'"
                             .formatted(tlsCert, tlsKey, tlsCa));
@@ -91,7 +91,7 @@ final class OptionRules {
         return host.equals("0.0.0.0") || host.matches("[0:]*:[0:]*");
     }
 
-    /** An IPv6 address may stand in brackets, and is kept without. */
+    /** Validates a host, and removes the brackets of an IPv6 address. */
     static String hostOf(String what, String text) {
         boolean isPlain = text.matches("[A-Za-z0-9._-]*");
         if (isPlain) {

@@ -20,16 +20,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,6 +86,56 @@ class KafkaPortTest {
         }
         try (NodeFixture plain = NodeFixture.start(dir)) {
             await().until(() -> plain.node().view().kafkaAddress(1).isEmpty());
+        }
+    }
+
+    @Test
+    void leaderWithoutTheKafkaPortIsServedThroughAnotherNode() throws Exception {
+        try (NodeFixture broker =
+                        NodeFixture.start(dir.resolve("1"), draft -> draft.kafkaPort = 0);
+                NodeFixture plain =
+                        NodeFixture.start(
+                                dir.resolve("2"),
+                                draft -> {
+                                    draft.nodeId = 2;
+                                    draft.join = List.of("127.0.0.1:" + broker.node().raftPort());
+                                })) {
+            Map<String, Object> config =
+                    Map.of("bootstrap.servers", broker.node().kafkaBootstrapServers());
+            try (Admin admin = Admin.create(config);
+                    var producer =
+                            new KafkaProducer<>(
+                                    config, new StringSerializer(), new StringSerializer());
+                    var consumer =
+                            new KafkaConsumer<>(
+                                    config, new StringDeserializer(), new StringDeserializer())) {
+                var names = new AtomicInteger();
+                String name =
+                        await().until(
+                                        () -> {
+                                            String next = "topic-" + names.incrementAndGet();
+                                            admin.createTopics(List.of(topic(next))).all().get();
+                                            return next;
+                                        },
+                                        created ->
+                                                broker.node()
+                                                                .view()
+                                                                .topic(created)
+                                                                .orElseThrow()
+                                                                .lastSegment()
+                                                                .leaderNode()
+                                                        == plain.node().options().nodeId());
+
+                producer.send(new ProducerRecord<>(name, "forwarded")).get();
+                var partition = new TopicPartition(name, 0);
+                consumer.assign(List.of(partition));
+                consumer.seek(partition, 0);
+
+                assertThat(consumer.poll(Duration.ofSeconds(60)))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("forwarded");
+                assertThat(admin.describeCluster().nodes().get()).hasSize(1);
+            }
         }
     }
 

@@ -109,7 +109,7 @@ final class FrameReader {
 
     private static void copy(ByteBuf from, ByteBuffer to) {
         int count = Math.min(from.readableBytes(), to.remaining());
-        from.readBytes(to.array(), to.position(), count);
+        from.readBytes(to.array(), to.arrayOffset() + to.position(), count);
         to.position(to.position() + count);
     }
 

@@ -1,5 +1,11 @@
 package io.walrus.node.kafka.admin;
 
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.PartitionCommand;
@@ -22,7 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.config.ConfigDef.Type;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -136,31 +142,31 @@ final class ConfigApis {
         RetentionRule rule = view.retention();
         int replicas = Math.min(view.replicationFactor(), view.nodes().size());
         return List.of(
-                fixed("auto.create.topics.enable", Type.BOOLEAN, options.createsTopics()),
-                fixed("broker.id", Type.INT, id),
-                fixed("compression.type", Type.STRING, "producer"),
+                fixed("auto.create.topics.enable", BOOLEAN, options.createsTopics()),
+                fixed("broker.id", INT, id),
+                fixed("compression.type", STRING, "producer"),
                 fixed(
                         "connections.max.idle.ms",
-                        Type.LONG,
+                        LONG,
                         TopicConfigs.configOf(options.connections().idleMillis())),
-                fixed("default.replication.factor", Type.INT, replicas),
-                fixed("delete.topic.enable", Type.BOOLEAN, true),
-                fixed("log.cleanup.policy", Type.LIST, "delete"),
-                fixed("log.message.timestamp.type", Type.STRING, "CreateTime"),
-                fixed("log.retention.bytes", Type.LONG, TopicConfigs.configOf(rule.bytes())),
-                fixed("log.retention.ms", Type.LONG, TopicConfigs.configOf(rule.ageMillis())),
+                fixed("default.replication.factor", INT, replicas),
+                fixed("delete.topic.enable", BOOLEAN, true),
+                fixed("log.cleanup.policy", LIST, "delete"),
+                fixed("log.message.timestamp.type", STRING, "CreateTime"),
+                fixed("log.retention.bytes", LONG, TopicConfigs.configOf(rule.bytes())),
+                fixed("log.retention.ms", LONG, TopicConfigs.configOf(rule.ageMillis())),
                 fixed(
                         "log.segment.bytes",
-                        Type.INT,
+                        INT,
                         Math.min(options.segmentBytesMax(), Integer.MAX_VALUE)),
-                fixed("max.connections", Type.INT, options.connections().connectionsMax()),
-                fixed("message.max.bytes", Type.INT, options.connections().frameBytesMax()),
-                fixed("min.insync.replicas", Type.INT, replicas / 2 + 1),
-                fixed("node.id", Type.INT, id),
-                fixed("num.partitions", Type.INT, options.partitions()));
+                fixed("max.connections", INT, options.connections().connectionsMax()),
+                fixed("message.max.bytes", INT, options.connections().frameBytesMax()),
+                fixed("min.insync.replicas", INT, replicas / 2 + 1),
+                fixed("node.id", INT, id),
+                fixed("num.partitions", INT, options.partitions()));
     }
 
-    private static ConfigValue fixed(String name, Type type, Object value) {
+    private static ConfigValue fixed(String name, ConfigDef.Type type, Object value) {
         return new ConfigValue(
                 name,
                 value.toString(),

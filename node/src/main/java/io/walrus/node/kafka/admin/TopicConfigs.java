@@ -2,6 +2,12 @@ package io.walrus.node.kafka.admin;
 
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.DOUBLE;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
@@ -15,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigDef.ValidList;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Validator;
@@ -46,7 +51,8 @@ final class TopicConfigs {
     private static final long DAY_MILLIS = 86_400_000;
     private static final Validator ANY = (name, value) -> {};
 
-    private record Row(Type type, Object byDefault, Validator validator, String documentation) {}
+    private record Row(
+            ConfigDef.Type type, Object byDefault, Validator validator, String documentation) {}
 
     private final SortedMap<String, Row> rows = new TreeMap<>();
 
@@ -54,77 +60,77 @@ final class TopicConfigs {
         rows.put(
                 CLEANUP_POLICY,
                 new Row(
-                        Type.LIST,
+                        LIST,
                         "delete",
                         ValidList.in("compact", "delete"),
                         "Without 'delete', the topic keeps every record. Walrus does not compact."));
         rows.put(
                 RETENTION_MS,
                 new Row(
-                        Type.LONG,
+                        LONG,
                         -1,
                         atLeast(-1),
                         "The age at which segments are removed, or -1 for no limit."));
         rows.put(
                 RETENTION_BYTES,
                 new Row(
-                        Type.LONG,
+                        LONG,
                         -1,
                         ANY,
                         "The size of a partition above which segments are removed, or -1 for no limit."));
         rows.put(
                 "message.timestamp.type",
                 new Row(
-                        Type.STRING,
+                        STRING,
                         "CreateTime",
                         ValidString.in("CreateTime", "LogAppendTime"),
                         "Whether a record keeps the timestamp of its producer."));
         rows.put(
                 "message.timestamp.after.max.ms",
                 new Row(
-                        Type.LONG,
+                        LONG,
                         3_600_000,
                         atLeast(0),
                         "How far the timestamp of a record may be in the future."));
         stored(
                 "compression.type",
-                Type.STRING,
+                STRING,
                 "producer",
                 ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"));
-        stored("compression.gzip.level", Type.INT, -1, between(-1, 9));
-        stored("compression.lz4.level", Type.INT, 9, between(1, 17));
-        stored("compression.zstd.level", Type.INT, 3, between(-131_072, 22));
-        stored("delete.retention.ms", Type.LONG, DAY_MILLIS, atLeast(0));
-        stored("file.delete.delay.ms", Type.LONG, 60_000, atLeast(0));
-        stored("flush.messages", Type.LONG, Long.MAX_VALUE, atLeast(1));
-        stored("flush.ms", Type.LONG, Long.MAX_VALUE, atLeast(0));
-        stored("follower.replication.throttled.replicas", Type.LIST, "", ANY);
-        stored("index.interval.bytes", Type.INT, 4_096, atLeast(0));
-        stored("leader.replication.throttled.replicas", Type.LIST, "", ANY);
-        stored("local.retention.bytes", Type.LONG, -2, atLeast(-2));
-        stored("local.retention.ms", Type.LONG, -2, atLeast(-2));
-        stored("max.compaction.lag.ms", Type.LONG, Long.MAX_VALUE, atLeast(1));
-        stored("max.message.bytes", Type.INT, options.connections().frameBytesMax(), atLeast(0));
-        stored("message.timestamp.before.max.ms", Type.LONG, Long.MAX_VALUE, atLeast(0));
-        stored("min.cleanable.dirty.ratio", Type.DOUBLE, 0.5, between(0, 1));
-        stored("min.compaction.lag.ms", Type.LONG, 0, atLeast(0));
-        stored(MIN_INSYNC_REPLICAS, Type.INT, 1, atLeast(1));
-        stored("preallocate", Type.BOOLEAN, false, ANY);
-        stored("remote.log.copy.disable", Type.BOOLEAN, false, ANY);
-        stored("remote.log.delete.on.disable", Type.BOOLEAN, false, ANY);
-        stored("remote.storage.enable", Type.BOOLEAN, false, ANY);
+        stored("compression.gzip.level", INT, -1, between(-1, 9));
+        stored("compression.lz4.level", INT, 9, between(1, 17));
+        stored("compression.zstd.level", INT, 3, between(-131_072, 22));
+        stored("delete.retention.ms", LONG, DAY_MILLIS, atLeast(0));
+        stored("file.delete.delay.ms", LONG, 60_000, atLeast(0));
+        stored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1));
+        stored("flush.ms", LONG, Long.MAX_VALUE, atLeast(0));
+        stored("follower.replication.throttled.replicas", LIST, "", ANY);
+        stored("index.interval.bytes", INT, 4_096, atLeast(0));
+        stored("leader.replication.throttled.replicas", LIST, "", ANY);
+        stored("local.retention.bytes", LONG, -2, atLeast(-2));
+        stored("local.retention.ms", LONG, -2, atLeast(-2));
+        stored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1));
+        stored("max.message.bytes", INT, options.connections().frameBytesMax(), atLeast(0));
+        stored("message.timestamp.before.max.ms", LONG, Long.MAX_VALUE, atLeast(0));
+        stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
+        stored("min.compaction.lag.ms", LONG, 0, atLeast(0));
+        stored(MIN_INSYNC_REPLICAS, INT, 1, atLeast(1));
+        stored("preallocate", BOOLEAN, false, ANY);
+        stored("remote.log.copy.disable", BOOLEAN, false, ANY);
+        stored("remote.log.delete.on.disable", BOOLEAN, false, ANY);
+        stored("remote.storage.enable", BOOLEAN, false, ANY);
         stored(
                 "segment.bytes",
-                Type.INT,
+                INT,
                 Math.min(options.segmentBytesMax(), Integer.MAX_VALUE),
                 atLeast(1 << 20));
-        stored("segment.index.bytes", Type.INT, 10 << 20, atLeast(4));
-        stored("segment.jitter.ms", Type.LONG, 0, atLeast(0));
-        stored("segment.ms", Type.LONG, 7 * DAY_MILLIS, atLeast(1));
-        stored("unclean.leader.election.enable", Type.BOOLEAN, false, ANY);
+        stored("segment.index.bytes", INT, 10 << 20, atLeast(4));
+        stored("segment.jitter.ms", LONG, 0, atLeast(0));
+        stored("segment.ms", LONG, 7 * DAY_MILLIS, atLeast(1));
+        stored("unclean.leader.election.enable", BOOLEAN, false, ANY);
     }
 
-    private void stored(String name, Type type, Object byDefault, Validator validator) {
+    private void stored(String name, ConfigDef.Type type, Object byDefault, Validator validator) {
         rows.put(name, new Row(type, byDefault, validator, NO_EFFECT));
     }
 
@@ -156,7 +162,7 @@ final class TopicConfigs {
     /** Returns the items of a config that is a list, or throws if it is not one. */
     List<String> itemsOf(String name, Map<String, String> configs) {
         Row row = rowOf(name);
-        if (row.type() != Type.LIST) {
+        if (row.type() != LIST) {
             throw new InvalidConfigurationException(
                     "the topic config " + name + " is not a list; use SET to change it");
         }
