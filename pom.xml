@@ -55,6 +55,8 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The Kafka listener uses classes that are internal to Kafka and move between its versions. -->
     <kafka.version>4.3.1</kafka.version>
+    <!-- The version that Kafka's group coordinator uses. -->
+    <yammer-metrics.version>2.2.0</yammer-metrics.version>
 
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -292,6 +294,11 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-server-common</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.yammer.metrics</groupId>
+        <artifactId>metrics-core</artifactId>
+        <version>${yammer-metrics.version}</version>
       </dependency>
 
       <dependency>

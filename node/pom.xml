@@ -182,6 +182,11 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>com.yammer.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Only io.walrus.node.junit needs it; whoever tests with JUnit has it. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
