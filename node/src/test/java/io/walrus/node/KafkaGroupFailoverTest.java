@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -93,6 +94,26 @@ final class KafkaGroupFailoverTest {
                                     .partitionsToOffsetAndMetadata()
                                     .get())
                     .isEqualTo(Map.of(ORDERS, new OffsetAndMetadata(7, "note")));
+        }
+    }
+
+    @Test
+    void coordinatorsMoveToTheOnlyNodeWithAKafkaPort() throws Exception {
+        var created = new AtomicInteger();
+        try (ThreeNodes nodes =
+                        ThreeNodes.start(
+                                dir,
+                                draft ->
+                                        draft.kafkaPort = created.incrementAndGet() == 2 ? 0 : -1);
+                Admin admin = Admin.create(config(nodes.node(2).kafkaBootstrapServers()))) {
+            ask(nodes.node(1), "REGISTER orders");
+            for (String group : List.of("a", "b", "c")) {
+                admin.alterConsumerGroupOffsets(group, Map.of(ORDERS, new OffsetAndMetadata(1)))
+                        .all()
+                        .get();
+            }
+
+            assertThat(ask(nodes.node(3), "COMMITS orders")).isEqualTo("{\"a\":1,\"b\":1,\"c\":1}");
         }
     }
 

@@ -132,6 +132,22 @@ final class CommittedOffsetsTest {
     }
 
     @Test
+    void lostSegmentIsReportedInsteadOfOlderOffsets() {
+        commit(3);
+        node.roll(0, 2);
+        node.openSegment(0).addAll(StateFormat.encode(List.of(offset(0, 4, ""))));
+        node.roll(0, 1);
+        node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
+
+        assertThat(refusal().code()).isEqualTo(ErrorCode.GONE);
+        assertThat(refusal().message()).contains("walrus topic delete __consumer_offsets --yes");
+
+        node.delete(OffsetsTopic.NAME);
+        node.create(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS);
+        assertThat(committed()).isEmpty();
+    }
+
+    @Test
     void successorWaitsForASealingSegment() {
         commit(3);
         node.roll(0, 2);

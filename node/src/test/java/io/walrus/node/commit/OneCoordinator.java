@@ -130,7 +130,7 @@ public final class OneCoordinator implements Groups.Node {
     }
 
     @Override
-    public void append(String name, AppendRequest request, AppendListener listener) {
+    public synchronized void append(String name, AppendRequest request, AppendListener listener) {
         var target = StoredSegment.of(topic(name), request.segment());
         if (!leads(target)) {
             listener.settled(

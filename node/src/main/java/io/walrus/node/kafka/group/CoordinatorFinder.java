@@ -71,8 +71,8 @@ final class CoordinatorFinder {
     }
 
     /**
-     * CLUSTER_AUTHORIZATION_FAILED is the only code for which both the Java producer and librdkafka
-     * give up at once and show the message.
+     * After CLUSTER_AUTHORIZATION_FAILED, both the Java producer and librdkafka give up at once and
+     * show the message.
      */
     private static Coordinator refuse(byte keyType) {
         if (keyType == CoordinatorType.TRANSACTION.id()) {

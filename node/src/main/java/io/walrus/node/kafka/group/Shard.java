@@ -6,6 +6,7 @@ import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.task.Scheduler;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,7 +42,7 @@ final class Shard {
     private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
     private final ShardMemory memory;
-    private final Set<CompletableFuture<?>> waiting = new HashSet<>();
+    private final IdentityHashMap<CompletableFuture<?>, Boolean> waiting = new IdentityHashMap<>();
     private TopicImage image;
     private boolean isUnloaded;
 
@@ -103,7 +104,7 @@ final class Shard {
                         System.Logger.Level.WARNING,
                         "could not restore the members of Kafka group {0}, so they have to join again: {1}",
                         record.group(),
-                        failure);
+                        failure.toString());
             }
         }
     }
@@ -196,7 +197,7 @@ final class Shard {
             Function<CompletableFuture<T>, CoordinatorResult<Void, CoordinatorRecord>> operation) {
         var response = new CompletableFuture<T>();
         CoordinatorResult<Void, CoordinatorRecord> result = operation.apply(response);
-        waiting.add(response);
+        waiting.put(response, true);
         store(result)
                 .whenComplete(
                         (done, failure) -> {
@@ -231,7 +232,7 @@ final class Shard {
         if (!isUnloaded) {
             isUnloaded = true;
             tasks.cancelAll();
-            List.copyOf(waiting)
+            List.copyOf(waiting.keySet())
                     .forEach(
                             response ->
                                     response.completeExceptionally(

@@ -43,7 +43,7 @@ final class ShardTasks {
         this.thread = thread;
     }
 
-    /** Sets who stores the records that the tasks produce. */
+    /** Sets the receiver of the records that the tasks produce. */
     void onResult(Consumer<CoordinatorResult<Void, CoordinatorRecord>> results) {
         this.results = results;
     }

@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,26 @@ final class ClassicGroupTest {
         broker.pass(OneBroker.SESSION_MILLIS);
 
         assertThat(broker.heartbeat(member)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void staticMemberRestartsAfterAMoveWithoutARebalance() {
+        JoinGroupRequestData request = joinRequest("", 1).setGroupInstanceId("pod-0");
+        var first = broker.send(broker.members::join, request, 9).join();
+        var sync =
+                new SyncGroupRequestData()
+                        .setGroupId(GROUP)
+                        .setMemberId(first.memberId())
+                        .setGenerationId(first.generationId());
+        broker.send(broker.members::sync, sync, 3).join();
+        broker.move();
+
+        var restarted = broker.send(broker.members::join, request, 9).join();
+        broker.move();
+
+        assertThat(restarted.generationId()).isEqualTo(first.generationId());
+        assertThat(broker.heartbeat(restarted)).isEqualTo(Errors.NONE);
+        assertThat(broker.heartbeat(first)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
     }
 
     @Test
@@ -90,7 +111,7 @@ final class ClassicGroupTest {
 
     @Test
     void leavingAnUnknownGroupReportsTheMemberInOldVersions() {
-        var request = new LeaveGroupRequestData().setGroupId(GROUP).setMemberId("nobody");
+        var request = new LeaveGroupRequestData().setGroupId(GROUP).setMemberId("unknown");
 
         var response = broker.send(broker.members::leave, request, 1).join();
 

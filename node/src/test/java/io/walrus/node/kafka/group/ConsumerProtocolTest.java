@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,23 @@ final class ConsumerProtocolTest {
                                         .setSubscribedTopicRegex(
                                                 "t-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")))
                 .isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void emptyGroupKeepsItsOffsetsWhenItChangesProtocol() {
+        broker.commit("orders", 0, 5);
+        broker.joinAndSync();
+        broker.pass(OneBroker.SESSION_MILLIS);
+        var member = send(join("a").setSubscribedTopicNames(List.of("orders")));
+        broker.move();
+        assertThat(error(next(member))).isEqualTo(Errors.NONE);
+
+        send(next(member).setMemberEpoch(-1));
+        JoinGroupResponseData classic = broker.joinAndSync();
+        broker.move();
+
+        assertThat(broker.heartbeat(classic)).isEqualTo(Errors.NONE);
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.RawClient;
 import io.walrus.node.kafka.KafkaCluster;
+import io.walrus.node.kafka.RawKafkaClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -103,6 +108,51 @@ final class KafkaGroupsTest {
 
         assertThat(committed("again")).isEmpty();
         assertThat(commits(1, "again")).isEmpty();
+    }
+
+    /** A real consumer would wait five seconds between these heartbeats. */
+    @Test
+    void assignmentFollowsNewTopicsAndPartitions() throws Exception {
+        var find = new FindCoordinatorRequestData().setKey("growing");
+        var found =
+                await().atMost(PATIENCE)
+                        .until(
+                                () ->
+                                        CLUSTER.connect(1)
+                                                .call(find, 3, FindCoordinatorResponseData.class),
+                                reply -> reply.errorCode() == 0);
+        RawKafkaClient client = CLUSTER.connect(found.nodeId());
+        var heartbeat =
+                new ConsumerGroupHeartbeatRequestData()
+                        .setGroupId("growing")
+                        .setMemberId("a")
+                        .setRebalanceTimeoutMs(60_000)
+                        .setSubscribedTopicNames(List.of("growing"))
+                        .setTopicPartitions(List.of());
+
+        for (int partitions : List.of(0, 1, 3)) {
+            if (partitions > 0) {
+                create("growing", partitions);
+            }
+            await().atMost(PATIENCE)
+                    .until(
+                            () ->
+                                    assigned(
+                                                    client.call(
+                                                            heartbeat,
+                                                            1,
+                                                            ConsumerGroupHeartbeatResponseData
+                                                                    .class))
+                                            == partitions);
+        }
+    }
+
+    private static int assigned(ConsumerGroupHeartbeatResponseData response) {
+        return response.assignment() == null
+                ? -1
+                : response.assignment().topicPartitions().stream()
+                        .mapToInt(topic -> topic.partitions().size())
+                        .sum();
     }
 
     @Test
