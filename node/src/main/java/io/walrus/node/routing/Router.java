@@ -117,7 +117,8 @@ public final class Router {
 
     /**
      * Answers reads of shared cursors (GET, GETB, PEEK) that one client sent together, in order for
-     * each topic, also while one of them waits for a leader.
+     * each topic, also while one of them waits for a leader. Topics are named as in {@link
+     * ClientRequests}.
      *
      * @param isConnected as in {@link #ask}
      * @param answers gets each reply with the index of its request

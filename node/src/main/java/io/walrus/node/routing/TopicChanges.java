@@ -111,7 +111,6 @@ final class TopicChanges {
     }
 
     private void create(String topic, Consumer<Reply> answer) {
-
         refusalToAdd(1)
                 .ifPresentOrElse(
                         answer,
