@@ -13,8 +13,8 @@ import java.util.Set;
 
 /**
  * Selects what one worker gets from the entries that were read: as many as it asked for, and at
- * most one for each key. A new entry whose key is in use is queued behind that key, and an entry
- * whose not-before time is in the future is delayed. Used under the state's lock.
+ * most one for each key. A new entry whose key is in use is blocked, and an entry whose not-before
+ * time is in the future is delayed. Used under the state's lock.
  *
  * <p>The not-before time is checked in the record itself on every first delivery. The state
  * therefore needs no time for a blocked entry, and a change of clocks cannot release one early.

@@ -98,7 +98,7 @@ final class OneGroup implements Groups.Node {
     private final Map<StoredSegment, List<Buffer>> segments = new HashMap<>();
 
     /** The records among the entries of {@link #segments}, by the buffer that has their payload. */
-    private final Map<Buffer, TopicRecord> records = new IdentityHashMap<>();
+    private final IdentityHashMap<Buffer, TopicRecord> records = new IdentityHashMap<>();
 
     OneGroup() {
         apply(new MetadataCommand.FoundCluster("cluster", 1, 1));
