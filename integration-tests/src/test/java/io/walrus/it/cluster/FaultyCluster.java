@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.condition.OS;
 
 /**
@@ -67,6 +68,9 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     /** What a node runs from its next start on, by node. */
     private final Map<Integer, Path> jars = new ConcurrentHashMap<>();
 
+    /** The Kafka ports of the nodes that have one, by node. */
+    private final Map<Integer, Integer> kafkaPorts = new ConcurrentHashMap<>();
+
     private final Set<Integer> left = ConcurrentHashMap.newKeySet();
     private final Set<Integer> wiped = ConcurrentHashMap.newKeySet();
     private final Map<Integer, Member> members = new TreeMap<>();
@@ -106,6 +110,16 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         return new FaultyCluster(dir, environment, disks).grown(size);
     }
 
+    /** Starts a cluster in which every node has a Kafka port. */
+    static FaultyCluster startWithKafka(int size, Path dir, Map<String, String> environment)
+            throws IOException {
+        var cluster = new FaultyCluster(dir, environment, Map.of());
+        for (int id = 1; id <= size; id++) {
+            cluster.enableKafka(id);
+        }
+        return cluster.grown(size);
+    }
+
     private FaultyCluster grown(int size) throws IOException {
         try {
             add(1);
@@ -125,6 +139,18 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     /** From its next start on, the node runs from this jar. */
     public void install(int id, Path jar) {
         jars.put(id, jar);
+    }
+
+    /** Gives the node a Kafka port from its next start on. */
+    public void enableKafka(int id) throws IOException {
+        kafkaPorts.put(id, freePort());
+    }
+
+    /** Returns the addresses of all Kafka ports, separated by commas. */
+    public String kafkaBootstrapServers() {
+        return kafkaPorts.values().stream()
+                .map(port -> "127.0.0.1:" + port)
+                .collect(Collectors.joining(","));
     }
 
     /** Before all members vote, a node that is hurt may take the majority with it. */
@@ -219,7 +245,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     }
 
     /** A client that knows the addresses of all members. */
-    WalrusClient client(Vertx vertx, int requestTimeoutMillis) {
+    public WalrusClient client(Vertx vertx, int requestTimeoutMillis) {
         return client(vertx, requestTimeoutMillis, this::clientPort);
     }
 
@@ -261,6 +287,9 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         flags.addAll(List.of("--client-advertise", "127.0.0.1:" + member.clients.port()));
         flags.addAll(List.of("--raft-advertise-host", "127.0.0.1:" + member.raft.port()));
         flags.addAll(List.of("--log-file", dir.resolve("node" + id + ".log").toString()));
+        if (kafkaPorts.containsKey(id)) {
+            flags.addAll(List.of("--kafka-port", kafkaPorts.get(id).toString()));
+        }
         if (id > 1 || wiped.contains(id)) {
             int other = id > 1 ? 1 : 2;
             flags.addAll(List.of("--join", "127.0.0.1:" + member(other).raft.port()));

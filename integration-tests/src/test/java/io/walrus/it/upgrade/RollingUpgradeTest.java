@@ -172,6 +172,9 @@ class RollingUpgradeTest {
                 assertThat(releasedClient.unknown()).as("left open by the old client").isEmpty();
                 assertThat(once.open()).as("appends left open by the new client").isZero();
             }
+            if (release == Release.EE2936D) {
+                upgradeAndUseRecords(released);
+            }
             cluster.passed();
         }
         tell(
@@ -179,6 +182,28 @@ class RollingUpgradeTest {
                         .formatted(
                                 recorder.history().operations().size(),
                                 (System.nanoTime() - startNanos) / 1_000_000_000));
+    }
+
+    /** This comes last, because a cluster that has used records cannot be rolled back. */
+    private void upgradeAndUseRecords(Path released) throws IOException {
+        String topic = TOPICS.get(0);
+        List<String> values =
+                await().atMost(WAIT)
+                        .until(() -> tail(released, topic), tail -> tail.exitCode() == 0)
+                        .out()
+                        .lines()
+                        .map(line -> new JsonObject(line).getString("text"))
+                        .toList();
+        try (var records = new RecordsAfterUpgrade(cluster, topic, values)) {
+            for (int node : cluster.ids()) {
+                if (node == cluster.ids().size()) {
+                    records.checkRefusedBy(1);
+                }
+                cluster.enableKafka(node);
+                upgrade(node);
+            }
+            records.checkOldEntriesAndNewRecords();
+        }
     }
 
     @Test
@@ -374,16 +399,26 @@ class RollingUpgradeTest {
     /** False if the topic rolled over just then, and a node was asked that had not heard of it. */
     private boolean scanned(Path jar, int client, String topic) {
         HistoryRecorder.ScanCall call = recorder.scan(client, 0, topic);
-        String[] command = {
-            "tail", topic, "--from", "beginning", "--format", "json", "--addr", addresses()
-        };
-        WalrusJar.Result tail = WalrusJar.run(jar, command);
+        WalrusJar.Result tail = tail(jar, topic);
         if (tail.exitCode() != 0) {
             assertThat(tail.err()).contains("ERR NO_SEGMENT");
             return false;
         }
         call.saw(tail.out().lines().map(RollingUpgradeTest::entry).toList());
         return true;
+    }
+
+    private WalrusJar.Result tail(Path jar, String topic) {
+        return WalrusJar.run(
+                jar,
+                "tail",
+                topic,
+                "--from",
+                "beginning",
+                "--format",
+                "json",
+                "--addr",
+                addresses());
     }
 
     private static PlacedValue entry(String line) {

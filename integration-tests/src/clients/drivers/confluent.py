@@ -1,0 +1,105 @@
+"""The driver for confluent-kafka. driver_checks.py describes its commands."""
+
+import json
+import os
+import sys
+
+from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic,
+                                   OffsetSpec)
+
+CONFIG = {"bootstrap.servers": os.environ["BOOTSTRAP"]}
+if os.environ["SASL_PASSWORD"]:
+    CONFIG |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
+               "sasl.username": os.environ["SASL_USER"], "sasl.password": os.environ["SASL_PASSWORD"]}
+
+
+def result(futures):
+    (future,) = futures.values()
+    return future.result()
+
+
+def text(data):
+    return None if data is None else data.decode()
+
+
+def create(topic):
+    admin = AdminClient(CONFIG)
+    result(admin.create_topics([NewTopic(topic, 3)]))
+
+
+def produce(topic, codec):
+    errors = []
+    producer = Producer(CONFIG | {"enable.idempotence": True, "compression.type": codec, "linger.ms": 200})
+    for record in map(json.loads, sys.stdin):
+        producer.produce(topic, record["value"], record["key"], record["partition"], timestamp=record["timestamp"],
+                         headers=[tuple(header) for header in record["headers"]],
+                         on_delivery=lambda error, _: errors.append(error))
+    producer.flush()
+    for error in filter(None, errors):
+        raise KafkaException(error)
+
+
+def consume(topic, group, count, protocol):
+    consumer = Consumer(CONFIG | {"group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
+                                  "enable.auto.commit": False, "check.crcs": True})
+    consumer.subscribe([topic])
+    for _ in range(int(count)):
+        message = consumer.poll()
+        if message.error():
+            raise KafkaException(message.error())
+        print(json.dumps({"partition": message.partition(), "offset": message.offset(), "key": text(message.key()),
+                          "value": text(message.value()), "timestamp": message.timestamp()[1],
+                          "headers": [[name, text(value)] for name, value in message.headers() or []]}))
+    consumer.commit(asynchronous=False)
+    consumer.close()
+
+
+def change(topic):
+    admin = AdminClient(CONFIG)
+    retention = ConfigEntry("retention.ms", "86400000", incremental_operation=AlterConfigOpType.SET)
+    result(admin.create_partitions([NewPartitions(topic, 5)]))
+    result(admin.incremental_alter_configs([ConfigResource("topic", topic, incremental_configs=[retention])]))
+    result(admin.delete_records([TopicPartition(topic, 0, 150)]))
+
+
+def describe(topic, group):
+    admin = AdminClient(CONFIG)
+    first = TopicPartition(topic, 0)
+    committed = result(admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group, [first])]))
+    print(json.dumps({
+        "partitions": len(admin.list_topics(topic).topics[topic].partitions),
+        "retention": result(admin.describe_configs([ConfigResource("topic", topic)]))["retention.ms"].value,
+        "start": result(admin.list_offsets({first: OffsetSpec.earliest()})).offset,
+        "committed": committed.topic_partitions[0].offset,
+        "state": result(admin.describe_consumer_groups([group])).state.name.lower(),
+    }))
+
+
+def list_names():
+    def on_error(error):
+        if error.code() == KafkaError._AUTHENTICATION:
+            raise KafkaException(error)
+
+    # librdkafka retries a failed authentication for ever, and reports it only to this callback.
+    admin = AdminClient(CONFIG | {"error_cb": on_error})
+    groups = admin.list_consumer_groups()
+    while not groups.done():
+        admin.poll(0.05)
+    print(json.dumps({"topics": list(admin.list_topics().topics),
+                      "groups": [group.group_id for group in groups.result().valid]}))
+
+
+def delete(topic, group):
+    admin = AdminClient(CONFIG)
+    result(admin.delete_consumer_groups([group]))
+    result(admin.delete_topics([topic]))
+
+
+def transaction():
+    Producer(CONFIG | {"transactional.id": "confluent"}).init_transactions()
+
+
+COMMANDS = {"create": create, "produce": produce, "consume": consume, "change": change, "describe": describe,
+            "list": list_names, "delete": delete, "transaction": transaction}
+COMMANDS[sys.argv[1]](*sys.argv[2:])

@@ -1,0 +1,126 @@
+// The driver for franz-go.
+package main
+
+import (
+	"context"
+	"log"
+	"strings"
+	"time"
+
+	. "drivers/driver"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+)
+
+var ctx = context.Background()
+
+var codecs = map[string]kgo.CompressionCodec{
+	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+	"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+}
+
+type franz struct{}
+
+func main() { Main(franz{}) }
+
+func connect(options ...kgo.Opt) *kgo.Client {
+	options = append(options, kgo.SeedBrokers(Brokers...))
+	if Password != "" {
+		options = append(options, kgo.SASL(plain.Auth{User: User, Pass: Password}.AsMechanism()))
+	}
+	return Must(kgo.NewClient(options...))
+}
+
+func (franz) Create(topic string) {
+	Must(kadm.NewClient(connect()).CreateTopic(ctx, 3, -1, nil, topic))
+}
+
+// Produce is idempotent by default.
+func (franz) Produce(topic, codec string, records []Record) {
+	client := connect(kgo.ProducerBatchCompression(codecs[codec]), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	var batch []*kgo.Record
+	for _, r := range records {
+		record := &kgo.Record{
+			Topic: topic, Partition: r.Partition, Key: Bytes(r.Key), Value: Bytes(r.Value),
+			Timestamp: time.UnixMilli(r.Timestamp),
+		}
+		for _, header := range r.Headers {
+			record.Headers = append(record.Headers, kgo.RecordHeader{Key: header[0], Value: []byte(header[1])})
+		}
+		batch = append(batch, record)
+	}
+	Check(client.ProduceSync(ctx, batch...).FirstErr())
+}
+
+func (franz) Consume(topic, group string, count int, protocol string) {
+	options := []kgo.Opt{kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.DisableAutoCommit()}
+	if protocol == "consumer" {
+		options = append(options, kgo.ServerSideBalancer())
+	}
+	client := connect(options...)
+	defer client.Close()
+	for count > 0 {
+		fetches := client.PollRecords(ctx, count)
+		Check(fetches.Err())
+		for _, r := range fetches.Records() {
+			headers := [][2]string{}
+			for _, header := range r.Headers {
+				headers = append(headers, [2]string{header.Key, string(header.Value)})
+			}
+			Print(Record{
+				Partition: r.Partition, Offset: r.Offset, Key: Text(r.Key), Value: Text(r.Value),
+				Headers: headers, Timestamp: r.Timestamp.UnixMilli(),
+			})
+			count--
+		}
+	}
+	Check(client.CommitUncommittedOffsets(ctx))
+	// The client would fall back to the classic protocol without reporting it.
+	if protocol == "consumer" {
+		described := Must(kadm.NewClient(client).DescribeConsumerGroups(ctx, group))[group]
+		if len(described.Members) != 1 {
+			log.Fatalf("expected one member that uses KIP-848, got %+v", described)
+		}
+	}
+}
+
+func (franz) Change(topic string) {
+	admin := kadm.NewClient(connect())
+	Check(Must(admin.UpdatePartitions(ctx, 5, topic)).Error())
+	retention := kadm.AlterConfig{Name: "retention.ms", Value: kadm.StringPtr("86400000")}
+	Check(Must(admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{retention}, topic))[0].Err)
+	Check(Must(admin.DeleteRecords(ctx, kadm.Offsets{topic: {0: {Topic: topic, At: 150}}})).Error())
+}
+
+func (franz) Describe(topic, group string) map[string]any {
+	admin := kadm.NewClient(connect())
+	report := map[string]any{
+		"partitions": len(Must(admin.ListTopics(ctx, topic))[topic].Partitions),
+		"start":      Must(admin.ListStartOffsets(ctx, topic))[topic][0].Offset,
+		"committed":  Must(admin.FetchOffsets(ctx, group))[topic][0].At,
+		"state":      strings.ToLower(Must(admin.DescribeGroups(ctx, group))[group].State),
+	}
+	for _, config := range Must(admin.DescribeTopicConfigs(ctx, topic))[0].Configs {
+		if config.Key == "retention.ms" {
+			report["retention"] = config.Value
+		}
+	}
+	return report
+}
+
+func (franz) List() (topics, groups []string) {
+	admin := kadm.NewClient(connect())
+	return Must(admin.ListTopics(ctx)).Names(), Must(admin.ListGroups(ctx)).Groups()
+}
+
+func (franz) Delete(topic, group string) {
+	admin := kadm.NewClient(connect())
+	Must(admin.DeleteGroup(ctx, group))
+	Must(admin.DeleteTopic(ctx, topic))
+}
+
+func (franz) Transaction() {
+	Check(connect(kgo.TransactionalID("franz-go")).BeginTransaction())
+}

@@ -1,0 +1,260 @@
+"""Checks for ready-made programs: kcat, Kafka's console tools, Kafka Streams and Kafka Connect."""
+
+import collections
+import contextlib
+import json
+import shutil
+import urllib.request
+
+import install
+from driver_checks import AUTHENTICATION_ERROR, CODECS, TRANSACTION_ERROR
+from servers import USER, Cluster
+from shell import BUILD, SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, refusal, run
+
+
+def lines(items):
+    return "".join(f"{item}\n" for item in items)
+
+
+def scratch(name):
+    """Returns an empty directory."""
+    directory = BUILD / "scratch" / name
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    return directory
+
+
+class Kcat:
+    """kcat has no admin commands, so these checks also cover automatic topic creation."""
+
+    def __init__(self):
+        self.kcat, self.version = install.kcat()
+
+    def checks(self):
+        return [self.records, self.large_batches, self.groups, self.sasl, self.transactions]
+
+    def records(self, cluster, topic):
+        expected = []
+        for codec in CODECS:
+            records = [(f"key-{n}", f"{codec} {n} " * 10 if n % 10 else None) for n in range(250)]
+            produce = ["-P", "-t", topic, "-z", codec, "-K:", "-Z", "-H", f"codec={codec}", "-d", "msg"]
+            result = attempt(self.command(cluster, *produce, "-X", "enable.idempotence=true"),
+                             stdin=lines(f"{key}:{value or ''}" for key, value in records))
+            assert result.returncode == 0, result.stderr[-2000:]
+            # librdkafka sends uncompressed batches if it dislikes the broker's API versions.
+            assert codec == "none" or f", {codec})" in result.stderr, f"no {codec} batch:\n{result.stderr[-2000:]}"
+            expected += [(key, value, ["codec", codec]) for key, value in records]
+        read = [json.loads(line) for line in self.call(cluster, "-C", "-t", topic, "-e", "-J").splitlines()]
+        expect([(record["key"], record["payload"], record["headers"]) for record in read], expected)
+        expect([record["offset"] for record in read], list(range(len(expected))))
+        time = read[600]["ts"]
+        first_at_time = next(record["offset"] for record in read if record["ts"] >= time)
+        expect(self.call(cluster, "-Q", "-t", f"{topic}:0:{time}").split()[-1], str(first_at_time))
+        return ", ".join(CODECS)
+
+    def large_batches(self, cluster, topic):
+        self.send(cluster, topic, range(20_000), "-X", "linger.ms=200")
+        read = self.call(cluster, "-C", "-t", topic, "-e", "-f", r"%o %s\n")
+        expect(read.splitlines(), [f"{n} {n}" for n in range(20_000)])
+
+    def groups(self, cluster, topic):
+        for numbers in (range(250), range(250, 500)):
+            self.send(cluster, topic, numbers)
+            read = self.call(cluster, "-G", topic, "-X", "auto.offset.reset=earliest", "-c", len(numbers), topic)
+            expect(read.split(), [str(n) for n in numbers])
+
+    def sasl(self, cluster, topic):
+        self.groups(cluster, topic)
+        return refusal(self.command(Cluster(cluster.bootstrap, "not-the-token"), "-L"), AUTHENTICATION_ERROR)
+
+    def transactions(self, cluster, topic):
+        command = self.command(cluster, "-P", "-t", topic, "-X", "transactional.id=kcat")
+        return refusal(command, TRANSACTION_ERROR, stdin="a\n")
+
+    def send(self, cluster, topic, values, *options):
+        self.call(cluster, "-P", "-t", topic, "-X", "enable.idempotence=true", *options, stdin=lines(values))
+
+    def call(self, cluster, *arguments, stdin=""):
+        return run(self.command(cluster, *arguments), stdin=stdin)
+
+    def command(self, cluster, *arguments):
+        sasl = ["-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN",
+                "-X", f"sasl.username={USER}", "-X", f"sasl.password={cluster.password}"]
+        return [*self.kcat, "-b", cluster.bootstrap, *(sasl if cluster.password else []), *arguments]
+
+
+class KafkaTools:
+    """Runs the classes behind Kafka's bin/kafka-*.sh scripts."""
+
+    version = install.KAFKA_VERSION
+
+    def __init__(self):
+        self.java = install.java()
+
+    def create(self, cluster, topic, partitions):
+        self.call(cluster, "TopicCommand", "--create", "--topic", topic, "--partitions", partitions)
+
+    def produce(self, cluster, topic, values, *options):
+        self.call(cluster, "ConsoleProducer", "--topic", topic, *options, stdin=lines(values))
+
+    def consume(self, cluster, topic, *options):
+        return self.call(cluster, "consumer.ConsoleConsumer", "--topic", topic, "--from-beginning", *options).splitlines()
+
+    def call(self, cluster, tool, *arguments, stdin=""):
+        return run(self.command(cluster, tool, *arguments), stdin=stdin)
+
+    def command(self, cluster, tool, *arguments):
+        main = "kafka.admin.ConfigCommand" if tool == "ConfigCommand" else f"org.apache.kafka.tools.{tool}"
+        command = [*self.java, main, "--bootstrap-server", cluster.bootstrap, *arguments]
+        if not cluster.password:
+            return command
+        config = scratch("sasl") / "client.properties"
+        config.write_text(lines([
+            "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN",
+            "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
+            f' username="{USER}" password="{cluster.password}";']))
+        return [*command, "--command-config", config]
+
+
+class ConsoleTools(KafkaTools):
+    def checks(self):
+        return [self.records, self.groups, self.consumer_protocol, self.admin, self.sasl, self.transactions]
+
+    def records(self, cluster, topic):
+        self.create(cluster, topic, 1)
+        expected = []
+        for codec in CODECS:
+            records = [f"codec:{codec}\tkey-{n}\t{f'value {n}' if n % 10 else 'null'}" for n in range(250)]
+            self.produce(cluster, topic, records, "--compression-codec", codec, "--reader-property", "parse.key=true",
+                         "--reader-property", "parse.headers=true", "--reader-property", "null.marker=null")
+            expected += [record.replace("null", "<none>") for record in records]
+        formats = ["print.offset=true", "print.headers=true", "print.key=true", "null.literal=<none>"]
+        read = self.consume(cluster, topic, "--max-messages", len(expected),
+                            *(word for setting in formats for word in ("--formatter-property", setting)))
+        expect(read, [f"Offset:{offset}\t{record}" for offset, record in enumerate(expected)])
+        return ", ".join(CODECS)
+
+    def groups(self, cluster, topic, protocol="classic"):
+        def read(count):
+            return self.consume(cluster, topic, "--group", topic, "--max-messages", count,
+                                "--command-property", f"group.protocol={protocol}")
+
+        def group_tool(*arguments):
+            return self.call(cluster, "consumer.group.ConsumerGroupCommand", *arguments)
+
+        self.create(cluster, topic, 1)
+        self.produce(cluster, topic, range(500))
+        expect(read(150), [str(n) for n in range(150)])
+        # The columns are the group, topic, partition, committed offset, end offset and lag.
+        expect(group_tool("--describe", "--group", topic).splitlines()[-1].split()[:6],
+               [topic, topic, "0", "150", "500", "350"])
+        expect(read(150), [str(n) for n in range(150, 300)])
+        group_tool("--reset-offsets", "--group", topic, "--topic", topic, "--to-offset", 42, "--execute")
+        expect(read(1), ["42"])
+        expect(topic in group_tool("--list").split(), True)
+        group_tool("--delete", "--group", topic)
+        expect(topic in group_tool("--list").split(), False)
+
+    def consumer_protocol(self, cluster, topic):
+        self.groups(cluster, topic, "consumer")
+
+    def admin(self, cluster, topic):
+        def offsets(time):
+            return self.call(cluster, "GetOffsetShell", "--topic-partitions", f"{topic}:0", "--time", time).strip()
+
+        entity = ["--entity-type", "topics", "--entity-name", topic]
+        self.create(cluster, topic, 1)
+        self.produce(cluster, topic, range(500))
+        self.call(cluster, "TopicCommand", "--alter", "--topic", topic, "--partitions", 4)
+        eventually(lambda: self.call(cluster, "TopicCommand", "--describe", "--topic", topic).count("Leader: "), 4)
+        self.call(cluster, "ConfigCommand", *entity, "--alter", "--add-config", "retention.ms=86400000")
+        eventually(lambda: "retention.ms=86400000" in self.call(cluster, "ConfigCommand", *entity, "--describe"), True)
+        request = scratch(topic) / "delete.json"
+        request.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": 0, "offset": 123}]}))
+        self.call(cluster, "DeleteRecordsCommand", "--offset-json-file", request)
+        expect([offsets("earliest"), offsets("latest")], [f"{topic}:0:123", f"{topic}:0:500"])
+        expect(self.consume(cluster, topic, "--max-messages", 1), ["123"])
+        self.call(cluster, "TopicCommand", "--delete", "--topic", topic)
+        eventually(lambda: topic in self.call(cluster, "TopicCommand", "--list").split(), False)
+
+    def sasl(self, cluster, topic):
+        self.produce(cluster, topic, ["secret"])
+        expect(self.consume(cluster, topic, "--max-messages", 1), ["secret"])
+        stranger = Cluster(cluster.bootstrap, "not-the-token")
+        return refusal(self.command(stranger, "TopicCommand", "--list"), AUTHENTICATION_ERROR)
+
+    def transactions(self, cluster, topic):
+        command = self.command(cluster, "ProducerPerformance", "--topic", topic, "--transactional-id", "java",
+                               "--num-records", 1, "--record-size", 1, "--throughput", -1)
+        return refusal(command, TRANSACTION_ERROR)
+
+
+class Streams(KafkaTools):
+    def checks(self):
+        return [self.word_count]
+
+    def word_count(self, cluster, topic):
+        """The second instance starts without local state, so it must restore the counts from the changelog."""
+        self.create(cluster, topic, 3)
+        self.create(cluster, f"{topic}-counts", 1)
+        counts = collections.Counter()
+        reader = self.command(cluster, "consumer.ConsoleConsumer", "--topic", f"{topic}-counts", "--from-beginning",
+                              "--formatter-property", "print.key=true")
+        with background(reader, "streams-output") as (_, output):
+            def latest_counts():
+                rows = (line.split("\t") for line in output.read_text().splitlines())
+                return {row[0]: row[1] for row in rows if len(row) == 2 and row[0].startswith("word")}
+
+            for instance in (1, 2):
+                text = [f"word{n % 7} word{n % 50} word{instance}" for n in range(500)]
+                counts.update(" ".join(text).split())
+                self.produce(cluster, topic, text)
+                command = [*self.java, SOURCES / "kafka/WordCount.java", cluster.bootstrap, topic, scratch(topic)]
+                with background(command, f"streams-{instance}") as (process, _):
+                    eventually(latest_counts, {word: str(count) for word, count in counts.items()}, TIMEOUT_SECONDS)
+                    process.terminate()
+                    process.wait(TIMEOUT_SECONDS)
+
+
+class Connect(KafkaTools):
+    def checks(self):
+        return [self.file_source]
+
+    def file_source(self, cluster, topic):
+        """A restarted worker in distributed mode finds its connector and its file position in the cluster."""
+        source = scratch(topic) / "source.txt"
+        source.write_text(lines(range(300)))
+        with self.worker(cluster, topic, source.parent) as configure:
+            configure({"connector.class": "FileStreamSource", "file": str(source), "topic": topic})
+            expect(self.consume(cluster, topic, "--max-messages", 300), [str(n) for n in range(300)])
+        source.write_text(lines(range(600)))
+        with self.worker(cluster, topic, source.parent):
+            expect(self.consume(cluster, topic, "--max-messages", 600), [str(n) for n in range(600)])
+
+    @contextlib.contextmanager
+    def worker(self, cluster, topic, directory):
+        """Runs a worker, and yields a function that configures its connector."""
+        url = f"http://127.0.0.1:{free_port()}"
+        settings = [f"bootstrap.servers={cluster.bootstrap}", f"group.id={topic}-workers", f"listeners={url}",
+                    "plugin.discovery=service_load", "offset.storage.partitions=3"]
+        settings += [f"{part}.converter=org.apache.kafka.connect.storage.StringConverter" for part in ("key", "value")]
+        for store in ("config", "offset", "status"):
+            settings += [f"{store}.storage.topic={topic}-{store}", f"{store}.storage.replication.factor=-1"]
+        config = directory / "worker.properties"
+        config.write_text(lines(settings))
+
+        def status(path, body=None):
+            request = urllib.request.Request(url + path, body, {"Content-Type": "application/json"},
+                                             method="PUT" if body else "GET")
+            try:
+                with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as reply:
+                    return reply.status
+            except OSError as failure:
+                return str(failure)
+
+        command = [*self.java, "org.apache.kafka.connect.cli.ConnectDistributed", config]
+        with background(command, "connect") as (process, _):
+            eventually(lambda: status("/health"), 200, TIMEOUT_SECONDS)
+            yield lambda connector: expect(status("/connectors/file/config", json.dumps(connector).encode()), 201)
+            process.terminate()
+            process.wait(TIMEOUT_SECONDS)

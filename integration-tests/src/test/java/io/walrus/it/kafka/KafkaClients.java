@@ -1,0 +1,83 @@
+package io.walrus.it.kafka;
+
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** Creates Kafka clients for strings, with timeouts that are long enough for a busy machine. */
+public record KafkaClients(String bootstrapServers) {
+    public static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    public Admin admin() {
+        return Admin.create(config(Map.of()));
+    }
+
+    /** Returns a producer, which is idempotent by default. */
+    public KafkaProducer<String, String> producer(Map<String, ?> settings) {
+        return new KafkaProducer<>(
+                config(settings), new StringSerializer(), new StringSerializer());
+    }
+
+    /**
+     * Returns a consumer that starts at the earliest offset and commits only when it is told to.
+     */
+    public KafkaConsumer<String, String> consumer(Map<String, ?> settings) {
+        Map<String, Object> config = config(settings);
+        config.put("auto.offset.reset", "earliest");
+        config.put("enable.auto.commit", false);
+        // Closing a consumer waits for the fetch that is in flight.
+        config.put("fetch.max.wait.ms", 50);
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    }
+
+    /** Waits until the cluster has all its brokers, and creates a topic with a replica on each. */
+    public void createTopic(String topic, int partitions, int brokers) throws Exception {
+        try (Admin admin = admin()) {
+            await().atMost(TIMEOUT)
+                    .until(() -> admin.describeCluster().nodes().get().size() == brokers);
+            admin.createTopics(List.of(new NewTopic(topic, partitions, (short) brokers)))
+                    .all()
+                    .get();
+        }
+    }
+
+    /** Returns all records that the partition holds now. */
+    public List<ConsumerRecord<String, String>> readAll(String topic, int partition) {
+        var only = new TopicPartition(topic, partition);
+        List<ConsumerRecord<String, String>> records = new ArrayList<>();
+        try (var consumer = consumer(Map.of())) {
+            consumer.assign(List.of(only));
+            long end = Objects.requireNonNull(consumer.endOffsets(List.of(only)).get(only));
+            await().atMost(TIMEOUT)
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+                                return consumer.position(only) >= end;
+                            });
+        }
+        return records;
+    }
+
+    private Map<String, Object> config(Map<String, ?> settings) {
+        Map<String, Object> config = new HashMap<>(settings);
+        config.put("bootstrap.servers", bootstrapServers);
+        config.put("default.api.timeout.ms", (int) TIMEOUT.toMillis());
+        config.put("retry.backoff.ms", 20);
+        return config;
+    }
+}
