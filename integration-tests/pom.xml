@@ -19,6 +19,8 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <!-- The Kafka client of the project that UserProjectTest builds. It must differ from ours. -->
+    <host-kafka.version>3.9.1</host-kafka.version>
   </properties>
 
   <dependencies>
@@ -158,6 +160,17 @@
                   <version>1.12.13</version>
                 </artifactItem>
               </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- UserProjectTest builds offline, so this downloads what its project needs. -->
+            <id>host-kafka-client</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>get</goal>
+            </goals>
+            <configuration>
+              <artifact>org.apache.kafka:kafka-clients:${host-kafka.version}</artifact>
             </configuration>
           </execution>
         </executions>

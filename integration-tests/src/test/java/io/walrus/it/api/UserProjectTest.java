@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -15,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -52,6 +54,10 @@ class UserProjectTest {
             String jar = module.getValue() + "-" + version() + ".jar";
             install(target.resolve(jar), module.getValue(), ".jar");
         }
+        install(
+                ROOT.resolve("node/target/walrus-node-" + version() + "-kafka.jar"),
+                "walrus-node",
+                "-kafka.jar");
 
         Path source = Path.of(getClass().getResource("user-project").toURI());
         try (Stream<Path> files = Files.walk(source)) {
@@ -78,7 +84,7 @@ class UserProjectTest {
 
     @Test
     void dependencyBringsTheTestedLibrariesWithoutThoseOfTheCommandLine() throws Exception {
-        build();
+        build("test");
         SortedSet<String> jars = jars(Files.readString(PROJECT.resolve("target/class-path.txt")));
         assertThat(jars)
                 .as("libraries in the versions of this build")
@@ -88,10 +94,22 @@ class UserProjectTest {
                 .as("libraries that only the command line needs")
                 .noneMatch(jar -> jar.matches("(picocli|jline|progressbar|ascii-table)-.*"));
         assertThat(jars)
+                .as("libraries that only the Kafka port needs")
+                .noneMatch(jar -> jar.matches(".*(kafka|zstd|snappy|lz4).*"));
+        assertThat(jars)
                 .as("logging libraries")
                 .filteredOn(jar -> jar.matches(".*(slf4j|logback|log4j).*"))
                 .singleElement(InstanceOfAssertFactories.STRING)
                 .startsWith("slf4j-api-");
+    }
+
+    @Test
+    @Tag("slow")
+    void embeddedKafkaPortWorksBesideAnotherVersionOfKafkaClients() throws Exception {
+        build("-Pkafka", "test");
+        assertThat(TARGET.resolve("user-project.log"))
+                .content()
+                .contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
     }
 
     @Test
@@ -109,7 +127,7 @@ class UserProjectTest {
         }
     }
 
-    private static void build() throws IOException, InterruptedException {
+    private static void build(String... arguments) throws IOException, InterruptedException {
         Path log = TARGET.resolve("user-project.log");
         var builder =
                 new ProcessBuilder(
@@ -119,11 +137,11 @@ class UserProjectTest {
                                 "--no-transfer-progress",
                                 "--offline",
                                 "-Daether.offline.protocols=file",
-                                "-Dmaven.repo.local=" + REPOSITORY,
-                                "test")
+                                "-Dmaven.repo.local=" + REPOSITORY)
                         .directory(PROJECT.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile());
+        builder.command().addAll(List.of(arguments));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().put("MAVEN_OPTS", "-XX:TieredStopAtLevel=1");
         Process maven = builder.start();

@@ -10,6 +10,8 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <tests>src/test/java</tests>
+    <output>target</output>
   </properties>
 
   <dependencyManagement>
@@ -58,6 +60,8 @@
   </pluginRepositories>
 
   <build>
+    <directory>${output}</directory>
+    <testSourceDirectory>${tests}</testSourceDirectory>
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
@@ -73,4 +77,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The same project with an embedded Kafka port, and its own version of Kafka's client. -->
+    <profile>
+      <id>kafka</id>
+      <properties>
+        <tests>src/kafka-test</tests>
+        <output>target-kafka</output>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>io.walrus</groupId>
+          <artifactId>walrus-node</artifactId>
+          <classifier>kafka</classifier>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>@host-kafka.version@</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
