@@ -26,7 +26,9 @@ CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 PARTITIONS = 3
 AN_HOUR_AGO = (int(time.time()) - 3600) * 1000
 AUTHENTICATION_ERROR = re.compile("authentication", re.IGNORECASE)
-TRANSACTION_ERROR = re.compile("transaction|not support|unsupported", re.IGNORECASE)
+TRANSACTION_ERROR = re.compile("Walrus does not support transactions")
+# Some clients drop the broker's message and report only the error code.
+TRANSACTION_ERROR_CODE = re.compile("cluster.?authorization.?failed|not authorized", re.IGNORECASE)
 
 
 def sample(start, end):
@@ -49,6 +51,7 @@ def by_partition(records):
 class Library:
     codecs = CODECS
     has_consumer_protocol = False
+    transaction_error = TRANSACTION_ERROR_CODE
 
     def __init__(self, command, version):
         self.command = command
@@ -106,7 +109,7 @@ class Library:
         return refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(stranger))
 
     def transactions(self, cluster, _topic):
-        return refusal([*self.command, "transaction"], TRANSACTION_ERROR, env=environment(cluster))
+        return refusal([*self.command, "transaction"], self.transaction_error, env=environment(cluster))
 
     def produce(self, cluster, topic, records, codec="none"):
         self.call(cluster, "produce", topic, codec, stdin="".join(json.dumps(record) + "\n" for record in records))
@@ -125,6 +128,7 @@ def environment(cluster):
 
 class ConfluentKafka(Library):
     has_consumer_protocol = True
+    transaction_error = TRANSACTION_ERROR
 
     def __init__(self):
         super().__init__(install.python("confluent.py"), VERSIONS["pip"]["confluent-kafka"])
