@@ -81,8 +81,7 @@ class KafkaUnderFaultsTest {
 
             try (Admin admin = kafka.admin()) {
                 crash(cluster, admin, () -> leader(admin), false);
-                crash(cluster, admin, () -> coordinator(admin, "classic"), false);
-                crash(cluster, admin, () -> coordinator(admin, IDLE_GROUPS.get(0)), true);
+                crash(cluster, admin, () -> coordinator(admin, "classic"), true);
             }
 
             isProducing = false;

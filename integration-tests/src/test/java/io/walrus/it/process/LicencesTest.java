@@ -81,6 +81,7 @@ class LicencesTest {
         return switch (root) {
             case "org.HdrHistogram" -> group.startsWith("org.hdrhistogram");
             case "com.codahale" -> group.startsWith("io.dropwizard");
+            case "net.jpountz" -> group.startsWith("at.yawk.lz4");
             case "org.apache" -> group.startsWith("commons-io");
             default -> group.startsWith(root);
         };
