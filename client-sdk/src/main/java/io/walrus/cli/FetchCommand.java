@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import picocli.CommandLine;
@@ -61,8 +62,16 @@ final class FetchCommand implements Runnable {
         ServerConnection connection = root.connect(command, server);
         if (topicOffset != null || output.needsRecords()) {
             fetchRecord(connection, name);
-        } else if (connection.call(new Command.Fetch(name, segment, offset))
-                instanceof Reply.Fetched fetched) {
+            return;
+        }
+        Reply reply = connection.ask(new Command.Fetch(name, segment, offset));
+        if (reply instanceof Reply.Err err) {
+            if (Partition.countInRefusal(err.code(), err.message()).isPresent()) {
+                TopicPartitions.of(connection, name).requireOne(position());
+            }
+            throw ServerConnection.refused(err);
+        }
+        if (reply instanceof Reply.Fetched fetched) {
             output.print(root, fetched.payload());
             root.flush();
             root.note("next offset: " + fetched.nextOffset());

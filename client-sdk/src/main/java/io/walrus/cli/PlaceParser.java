@@ -122,8 +122,20 @@ final class PlaceParser {
         return isEnd() ? ServerConnection.await(client.end(topic)) : named;
     }
 
-    /** The topic offset of the place in one partition. */
-    long offsetIn(WalrusClient client, String topic) {
+    /** The topic offset of the place in one partition, whose STATE is given. */
+    long offsetIn(WalrusClient client, String topic, JsonObject state) {
+        Long count =
+                named == null
+                        ? null
+                        : state.getJsonObject("sealed_segments", new JsonObject())
+                                .getLong(Integer.toString(named.segment()));
+        if (count != null && named.offset() > count) {
+            // The topic offset of such a place would lie in a later segment.
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s has no place %s, because segment %d has %s"
+                            .formatted(topic, named, named.segment(), EntryWriter.counted(count)));
+        }
         if (topicOffset != null) {
             return topicOffset;
         }

@@ -62,6 +62,14 @@ final class TopicTrimCommand implements Runnable {
     public void run() {
         CommandLine command = spec.commandLine();
         String name = partition.select(command, topic);
+        if (text.strip().matches("[0-9]+")) {
+            // Elsewhere ten digits are Unix time, which would remove far more than the offset that
+            // was meant.
+            throw new CommandLine.ParameterException(
+                    command,
+                    "PLACE must not be a bare number, got %s; write offset:%s for a topic offset, or @%s for Unix time"
+                            .formatted(text, text, text));
+        }
         PlaceParser place = PlaceParser.parse(command, "PLACE", text);
         if (!isConfirmed && !isTrial) {
             throw new CommandLine.ParameterException(
@@ -92,7 +100,7 @@ final class TopicTrimCommand implements Runnable {
                 .states(connection)
                 .forEach(
                         (name, state) -> {
-                            long offset = place.offsetIn(connection.client(), name);
+                            long offset = place.offsetIn(connection.client(), name, state);
                             OffsetRange range =
                                     ServerConnection.await(connection.client().offsets(name));
                             if (offset > range.end()) {

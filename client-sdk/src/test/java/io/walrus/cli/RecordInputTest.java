@@ -42,6 +42,7 @@ class RecordInputTest {
                 "fetch t 1 | either SEGMENT and OFFSET, or --offset",
                 "fetch t 1 0 --offset 0 | either SEGMENT and OFFSET, or --offset",
                 "topic create t --partitions 0 | between 1 and 10000",
+                "topic trim t 1900000000 --yes | write offset:1900000000",
                 "topic trim t -7d | add --yes"
             })
     void wrongUsageIsExplained(String line, String words) {

@@ -97,6 +97,7 @@ class CommandLinePartitionsTest {
         assertThat(run("fetch read@2 --offset 1").rows()).containsExactly("b2");
         assertThat(run("tail read --offset 1").failedWith(2))
                 .contains("has 3 partitions; select one, as in read@0");
+        assertThat(run("fetch read 1 0").failedWith(2)).contains("select one");
         assertThat(run("tail read@3").failedWith(1)).contains("NO_TOPIC");
         assertThat(run("get read@1").rows()).containsExactly("a1");
         assertThat(run("get read -n 9 --show partition").rows())

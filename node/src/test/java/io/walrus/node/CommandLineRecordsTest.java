@@ -171,6 +171,8 @@ class CommandLineRecordsTest {
         assertThat(run("topic trim trimmed offset:6").failedWith(2)).contains("--yes");
         assertThat(run("topic trim trimmed offset:11 --yes").failedWith(1))
                 .contains("nothing was removed");
+        assertThat(run("topic trim trimmed 1:7 --yes").failedWith(1))
+                .contains("segment 1 has 4 entries");
         assertThat(run("topic trim trimmed offset:6 --dry-run").rows())
                 .containsExactly("would remove 6 entries before offset 6 of trimmed");
         assertThat(records("trimmed")).hasSize(10);
