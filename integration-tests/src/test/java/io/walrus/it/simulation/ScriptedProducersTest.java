@@ -13,6 +13,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -191,8 +192,11 @@ final class ScriptedProducersTest {
                     assertThat(send(script, new RecordCommand.Append(TOPIC, 4, 9, 0, encoded(1))))
                             .isEqualTo(place(4, 0));
 
+                    assertThat(topicOffsetOfFirstIn(script, 4)).isEqualTo(StoredRecord.NO_OFFSET);
+
                     only.start();
                     time.runFor(4_000);
+                    assertThat(topicOffsetOfFirstIn(script, 4)).isEqualTo(4);
                     assertThat(send(script, records(7, 0, 2))).isEqualTo(place(2, 0));
                     assertThat(send(script, records(7, 2, 1))).isEqualTo(place(4, 1));
                 });
@@ -283,6 +287,11 @@ final class ScriptedProducersTest {
 
     private static Reply send(Script script, Machine through, Command command) {
         return script.clients.await(script.clients.connect(through).send(command));
+    }
+
+    private static long topicOffsetOfFirstIn(Script script, int segment) {
+        var batch = (Reply.Batch) send(script, new RecordCommand.Read(TOPIC, segment, 0, 1));
+        return StoredRecord.decode(batch.entries().get(0)).topicOffset();
     }
 
     private void roll(Script script) {
