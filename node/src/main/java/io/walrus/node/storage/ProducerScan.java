@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Builds the {@link ProducerTable} of a segment from the headers of its entries, which it must see
- * in order from the first. Not thread-safe.
+ * in order from the first. A follower calls only the synchronized methods, from any thread.
  */
 final class ProducerScan {
 
@@ -24,12 +24,17 @@ final class ProducerScan {
     }
 
     /** Adds entries as long as they are the next ones and have a known header. */
-    void addAll(long offset, List<ByteBuffer> stored) {
+    synchronized void addAll(long offset, List<ByteBuffer> stored) {
         for (int i = 0; i < stored.size() && offset + i == end; i++) {
             if (EntryHeader.isOn(stored.get(i))) {
                 add(stored.get(i));
             }
         }
+    }
+
+    /** Hands over what it has seen of a segment that is now sealed. */
+    synchronized void reportTo(SealedProducers sealed, StoredSegment segment) {
+        sealed.remember(segment, end, table());
     }
 
     void add(ByteBuffer stored) {

@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -202,31 +201,24 @@ public final class ReplicaStore {
      */
     public CompletionStage<Void> seal(StoredSegment segment, long count) {
         return onWorker(
-                        () -> {
-                            String stream = streamOf(segment);
-                            wal.create(stream);
-                            if (wal.endOffset(stream) < count) {
-                                throw new SegmentStateException(
-                                        "expected at least %d entries in %s, found %d"
-                                                .formatted(count, segment, wal.endOffset(stream)));
-                            }
-                            wal.seal(stream);
-                            if (damage.isBeingReplaced(segment)) {
-                                damage.forget(segment);
-                            }
-                            return Optional.ofNullable(writers.remove(segment));
-                        })
-                .thenCompose(
-                        writer ->
-                                writer.isEmpty()
-                                        ? CompletableFuture.completedStage(null)
-                                        : writer.get()
-                                                .withProducers(
-                                                        scan ->
-                                                                producers.remember(
-                                                                        segment,
-                                                                        scan.end(),
-                                                                        scan.table())));
+                () -> {
+                    String stream = streamOf(segment);
+                    wal.create(stream);
+                    if (wal.endOffset(stream) < count) {
+                        throw new SegmentStateException(
+                                "expected at least %d entries in %s, found %d"
+                                        .formatted(count, segment, wal.endOffset(stream)));
+                    }
+                    wal.seal(stream);
+                    if (damage.isBeingReplaced(segment)) {
+                        damage.forget(segment);
+                    }
+                    ReplicaWriter writer = writers.remove(segment);
+                    if (writer != null) {
+                        writer.producers().reportTo(producers, segment);
+                    }
+                    return null;
+                });
     }
 
     /** Removes the entries of a segment from this node. */

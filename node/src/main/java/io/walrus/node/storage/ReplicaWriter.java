@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -31,14 +30,14 @@ final class ReplicaWriter {
     private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
 
+    /** Kept up to date, so that this node can take over the topic without reading the segment. */
+    private final ProducerScan producers = new ProducerScan();
+
     /** The rest is used by the thread that drains the queue. */
     private boolean isFenced;
 
     /** The end of what was handed to the log; negative until it is known. */
     private long next = -1;
-
-    /** Kept up to date, so that this node can take over the topic without reading the segment. */
-    private final ProducerScan producers = new ProducerScan();
 
     private CompletionStage<Long> lastWrite;
     private CompletionStage<Void> lastMove = CompletableFuture.completedStage(null);
@@ -127,13 +126,9 @@ final class ReplicaWriter {
                                         }));
     }
 
-    /** Passes on the producers of the entries that this writer has stored. */
-    CompletionStage<Void> withProducers(Consumer<ProducerScan> receiver) {
-        return inTurn(
-                () -> {
-                    receiver.accept(producers);
-                    return CompletableFuture.completedStage(null);
-                });
+    /** The producers of the entries that this writer has stored. */
+    ProducerScan producers() {
+        return producers;
     }
 
     /** Moves the shared cursor in the name of the segment's leader, unless that is fenced. */
