@@ -237,6 +237,17 @@ class PartitionedTopicTest {
     }
 
     @Test
+    void requestsCoverMorePartitionsThanAreAskedAtOnce() {
+        ok("PARTS many 40", "PUT many@39 last", "ROLL many");
+
+        assertThat(new JsonObject(client.ask("EXCESS many everything")).getLong("kept_entries"))
+                .isEqualTo(1);
+        assertThat(drain("many")).containsExactly("last");
+        assertThat(client.ask("FOR 1 0 GET many")).startsWith("ERR NO_TOPIC");
+        ok("DELETE many");
+    }
+
+    @Test
     void longestNameWorksInEveryPartition() {
         String topic = "n".repeat(249);
         ok(
