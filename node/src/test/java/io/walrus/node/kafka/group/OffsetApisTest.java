@@ -4,6 +4,9 @@ import static io.walrus.node.kafka.group.OneBroker.GROUP;
 import static io.walrus.node.kafka.group.OneBroker.commitRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.commit.CommittedOffset;
+import io.walrus.node.commit.OffsetsLog;
+import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
@@ -67,6 +70,28 @@ final class OffsetApisTest {
         assertThat(broker.fetch("orders")).isEqualTo(-1L);
         var all = new OffsetFetchRequestData().setGroupId(GROUP).setTopics(null);
         assertThat(broker.send(broker.offsets::fetch, all, 7).join().topics()).isEmpty();
+    }
+
+    @Test
+    void loadingRemovesTheOffsetsOfDeletedTopics() {
+        var offset =
+                new CommittedOffset(
+                        GROUP,
+                        new Partition("orders", 0),
+                        broker.node.topic("orders").id(),
+                        5,
+                        -1,
+                        "",
+                        0,
+                        -1);
+        OffsetsLog log = broker.node.offsets.log(OneBroker.PARTITION).toCompletableFuture().join();
+        log.write(List.of(offset));
+        assertThat(log.state().isEmpty()).isFalse();
+        broker.node.delete("orders");
+        broker.node.create("orders", 2);
+
+        assertThat(broker.groups()).isEmpty();
+        assertThat(log.state().isEmpty()).isTrue();
     }
 
     @Test
