@@ -67,7 +67,23 @@ final class OffsetHandlers {
 
     void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf place, RoutedRequest request) {
         OptionalLong base = TopicOffsets.baseOf(metadata.view(), topic, place.segment());
-        if (base.isPresent()) {
+        long countMax =
+                topic.segment(place.segment())
+                        .map(SegmentMetadata::count)
+                        .orElse(OptionalLong.empty())
+                        .orElse(Long.MAX_VALUE - base.orElse(0));
+        if (place.offset() > countMax) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.BAD_REQUEST,
+                                    "the offset in segment %d of %s must be at most %d, got %d"
+                                            .formatted(
+                                                    place.segment(),
+                                                    topic.name(),
+                                                    countMax,
+                                                    place.offset())));
+        } else if (base.isPresent()) {
             request.answer()
                     .accept(
                             json(

@@ -1,28 +1,27 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.ClusterMetadata;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
-import io.walrus.node.kafka.api.KafkaReply;
-import io.walrus.node.task.MemoryBudget;
-import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.node.append.AppendResult;
-import io.walrus.node.kafka.api.KafkaRequest;
-import java.util.ArrayList;
-import java.util.concurrent.CompletionStage;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.kafka.api.KafkaServices;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.append.AppendResult;
+import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
-import io.walrus.node.task.NodeMemory;
-import io.walrus.protocol.RecordCommand;
-import java.util.concurrent.CompletableFuture;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.node.storage.StoredTopic;
-import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
+import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -34,6 +33,7 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ProduceRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One Produce request. Each partition's batch becomes one atomic append, and every value of {@code
@@ -80,7 +80,8 @@ final class Produce {
             var topicResponse = new TopicProduceResponse().setName(topic.name());
             response.responses().add(topicResponse);
             for (PartitionProduceData batch : topic.partitionData()) {
-                var result = new PartitionProduceResponse().setIndex(batch.index()).setBaseOffset(-1);
+                var result =
+                        new PartitionProduceResponse().setIndex(batch.index()).setBaseOffset(-1);
                 topicResponse.partitionResponses().add(result);
                 try {
                     appends.add(append(topic.name(), batch, result));
@@ -89,12 +90,15 @@ final class Produce {
                 }
             }
         }
-        return Partitions.all(appends).whenComplete((done, failure) -> budget.release(reservedBytes)).thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
+        return Partitions.all(appends)
+                .whenComplete((done, failure) -> budget.release(reservedBytes))
+                .thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
     }
 
-    private CompletionStage<?> append(String topic, PartitionProduceData data, PartitionProduceResponse result) {
+    private CompletionStage<?> append(
+            String topic, PartitionProduceData data, PartitionProduceResponse result) {
         TopicMetadata partition = partitions.find(topic, data.index(), request.rights()::mayWrite);
-        
+
         if (!(data.records() instanceof MemoryRecords records)) {
             throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
         }
@@ -107,7 +111,11 @@ final class Produce {
         reservedBytes += batch.memoryBytes();
         result.setLogStartOffset(TopicOffsets.startOf(partition));
         var settled = new CompletableFuture<AppendResult>();
-        services.router().append(partition.name(), AppendRequest.ofRecords(batch.records(), batch.first(), partition.id()), (count, outcome) -> settled.complete(outcome));
+        services.router()
+                .append(
+                        partition.name(),
+                        AppendRequest.ofRecords(batch.records(), batch.first(), partition.id()),
+                        (count, outcome) -> settled.complete(outcome));
         StoredTopic stored = StoredTopic.of(partition);
         return settled.thenCompose(outcome -> report(stored, outcome, result));
     }
@@ -117,18 +125,28 @@ final class Produce {
         return new ProducedBatch.Rules(
                 (int) Math.max(0, Math.min(BATCH_BYTES_MAX, left)),
                 services.options().connections().frameBytesMax(),
-                services.scheduler().currentTimeMillis() + Partitions.timestampAfterMillisMax(partition),
+                services.scheduler().currentTimeMillis()
+                        + Partitions.timestampAfterMillisMax(partition),
                 !"LogAppendTime".equals(partition.settings().get("message.timestamp.type")));
     }
 
-    private CompletionStage<?> report(StoredTopic topic, AppendResult outcome, PartitionProduceResponse result) {
+    private CompletionStage<?> report(
+            StoredTopic topic, AppendResult outcome, PartitionProduceResponse result) {
         if (outcome instanceof AppendResult.Failed failed) {
-            fail(result, errorOf(failed.code()), failed.message());
+            fail(
+                    result,
+                    errorOf(failed.code()),
+                    failed.code() == ErrorCode.UNKNOWN
+                            ? "the partition's leader failed or did not answer in time; the batch may have been stored"
+                            : failed.message());
             return CompletableFuture.completedStage(null);
         }
         var stored = (AppendResult.Stored) outcome;
         ClusterMetadata view = services.metadata().view();
-        OptionalLong base = topic.knownIn(view).map(known -> TopicOffsets.baseOf(view, known, stored.segment().number())).orElse(OptionalLong.empty());
+        OptionalLong base =
+                topic.knownIn(view)
+                        .map(known -> TopicOffsets.baseOf(view, known, stored.segment().number()))
+                        .orElse(OptionalLong.empty());
         if (base.isPresent()) {
             result.setBaseOffset(base.getAsLong() + stored.firstOffset());
             return CompletableFuture.completedStage(null);
@@ -138,17 +156,27 @@ final class Produce {
 
     /**
      * Waits for an earlier segment to be sealed. If that takes too long, the batch is acknowledged
-     * without an offset, as Kafka does for a duplicate; an error would make the producer store it again.
+     * without an offset, as Kafka does for a duplicate; an error would make the producer store it
+     * again.
      */
-    private CompletionStage<?> awaitOffset(StoredTopic topic, AppendResult.Stored stored, PartitionProduceResponse result) {
+    private CompletionStage<?> awaitOffset(
+            StoredTopic topic, AppendResult.Stored stored, PartitionProduceResponse result) {
         var answered = new CompletableFuture<Reply>();
-        var question = new RecordCommand.OffsetOf(topic.name(), stored.segment().number(), stored.firstOffset());
-        services.router().ask(new PinnedCommand(topic.id(), 0, question), false, () -> true, answered::complete);
-        return answered.thenAccept(reply -> {
-            if (reply instanceof Reply.Json json) {
-                result.setBaseOffset(new JsonObject(json.text()).getLong("offset"));
-            }
-        });
+        var question =
+                new RecordCommand.OffsetOf(
+                        topic.name(), stored.segment().number(), stored.firstOffset());
+        services.router()
+                .ask(
+                        new PinnedCommand(topic.id(), 0, question),
+                        false,
+                        () -> true,
+                        answered::complete);
+        return answered.thenAccept(
+                reply -> {
+                    if (reply instanceof Reply.Json json) {
+                        result.setBaseOffset(new JsonObject(json.text()).getLong("offset"));
+                    }
+                });
     }
 
     /** A batch that is too large to forward fits if the producer sends it to the leader itself. */
@@ -164,16 +192,21 @@ final class Produce {
         };
     }
 
-    private static void fail(PartitionProduceResponse result, Errors error, @Nullable String message) {
+    private static void fail(
+            PartitionProduceResponse result, Errors error, @Nullable String message) {
         result.setErrorCode(error.code()).setErrorMessage(message);
     }
 
-    /** A closed connection is the only way to report an error to a producer that reads no replies. */
+    /**
+     * A closed connection is the only way to report an error to a producer that reads no replies.
+     */
     private KafkaReply withoutAck() {
         for (TopicProduceResponse topic : response.responses()) {
             for (PartitionProduceResponse result : topic.partitionResponses()) {
                 if (result.errorCode() != Errors.NONE.code()) {
-                    return KafkaReply.close("a batch for %s with acks=0 failed: %s".formatted(topic.name(), result.errorMessage()));
+                    return KafkaReply.close(
+                            "a batch for %s with acks=0 failed: %s"
+                                    .formatted(topic.name(), result.errorMessage()));
                 }
             }
         }
@@ -184,9 +217,20 @@ final class Produce {
     private ProduceResponseData withLeaders() {
         for (TopicProduceResponse topic : response.responses()) {
             for (PartitionProduceResponse result : topic.partitionResponses()) {
-                if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code() && request.version() >= VERSION_WITH_LEADERS) {
+                if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                        && request.version() >= VERSION_WITH_LEADERS) {
                     var now = new Partitions(services);
-                    KafkaTopics.partition(now.view(), topic.name(), result.index()).ifPresent(partition -> now.leader(partition).ifPresent(leader -> nameLeader(result, leader, Brokers.leaderEpoch(partition))));
+                    KafkaTopics.partition(now.view(), topic.name(), result.index())
+                            .ifPresent(
+                                    partition ->
+                                            now.leader(partition)
+                                                    .ifPresent(
+                                                            leader ->
+                                                                    nameLeader(
+                                                                            result,
+                                                                            leader,
+                                                                            Brokers.leaderEpoch(
+                                                                                    partition))));
                 }
             }
         }
@@ -196,7 +240,12 @@ final class Produce {
     private void nameLeader(PartitionProduceResponse result, Node leader, int epoch) {
         result.currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
         if (response.nodeEndpoints().find(leader.id()) == null) {
-            response.nodeEndpoints().add(new ProduceResponseData.NodeEndpoint().setNodeId(leader.id()).setHost(leader.host()).setPort(leader.port()));
+            response.nodeEndpoints()
+                    .add(
+                            new ProduceResponseData.NodeEndpoint()
+                                    .setNodeId(leader.id())
+                                    .setHost(leader.host())
+                                    .setPort(leader.port()));
         }
     }
 }
