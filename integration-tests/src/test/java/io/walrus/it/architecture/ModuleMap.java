@@ -51,27 +51,34 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : node.task text node.group node.storage metadata metadata.raft wal
-            node.console            : node.task node.observe protocol
+            node.observe            : node.task text node.group node.storage metadata metadata.raft wal node.commit protocol
+            node.console            : node.task node.observe protocol metadata
             node.options            : text
             node.access             : protocol text
             node.task               : wal.time
             node.tls                : text
-            node.storage            : node.task wal metadata metadata.lease
+            node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
-            node.append             : node.task node.storage node.peer metadata metadata.lease protocol
+            node.append             : node.task node.storage node.peer metadata metadata.lease protocol node.segment
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
             node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol
             node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit
+            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client
+            node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol
+            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text
+            node.kafka.admin        : metadata node.kafka.api node.routing node.segment node.spi protocol
+            node.kafka.api          : metadata metadata.lease node.routing node.spi node.storage node.task protocol
+            node.kafka.data         : metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol
+            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol
+            node.spi                : metadata metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.raft.classpath metadata.lease wal client protocol text node.logging
+            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.raft.classpath metadata.lease wal client protocol text node.logging node.commit node.spi
             node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
             node.NodeMain           : node.command node.logging cli
             node.junit              : node client
