@@ -1,7 +1,6 @@
 package io.walrus.node.kafka;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -52,7 +51,11 @@ final class KafkaSocket {
 
     /** Sends the buffers, and then runs {@code ended}, even if the connection has failed. */
     void send(List<ByteBuffer> buffers, Runnable ended) {
-        netty.writeAndFlush(Unpooled.wrappedBuffer(buffers.toArray(ByteBuffer[]::new)))
+        // Netty would merge wrapped heap buffers on the heap before it copies them to direct
+        // memory.
+        ByteBuf out = netty.alloc().ioBuffer(Math.toIntExact(ReplyEncoder.lengthOf(buffers)));
+        buffers.forEach(buffer -> out.writeBytes(buffer.duplicate()));
+        netty.writeAndFlush(out)
                 .addListener(
                         sent -> {
                             if (sent.cause() != null) {
