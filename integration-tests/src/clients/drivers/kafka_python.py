@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import logging
 import os
 import sys
 
@@ -69,7 +70,8 @@ def describe(topic, group):
 
 
 def list_names():
-    admin = KafkaAdminClient(**CONFIG)
+    # This client only logs a failed authentication, and retries it until the bootstrap times out.
+    admin = KafkaAdminClient(**CONFIG, bootstrap_timeout_ms=10_000)
     print(json.dumps({"topics": admin.list_topics(), "groups": [group["group_id"] for group in admin.list_groups()]}))
 
 
@@ -83,6 +85,7 @@ def transaction():
     KafkaProducer(**CONFIG, transactional_id="kafka-python").init_transactions()
 
 
+logging.basicConfig(level=logging.WARNING)
 COMMANDS = {"create": create, "produce": produce, "consume": consume, "change": change, "describe": describe,
             "list": list_names, "delete": delete, "transaction": transaction}
 COMMANDS[sys.argv[1]](*sys.argv[2:])
