@@ -1,15 +1,15 @@
 package io.walrus.node.kafka.data;
 
+import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
-import java.util.List;
-import java.util.concurrent.CompletionStage;
 import io.walrus.node.kafka.api.KafkaServices;
+import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import io.walrus.node.kafka.api.KafkaApi;
-import java.security.SecureRandom;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -19,6 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class DataApis {
 
     private final KafkaServices services;
+    private final FetchReads reads;
     private final OffsetQueries offsets;
     private final SecureRandom random = new SecureRandom();
 
@@ -27,6 +28,7 @@ public final class DataApis {
 
     public DataApis(KafkaServices services) {
         this.services = services;
+        this.reads = new FetchReads(services);
         this.offsets = new OffsetQueries(services);
     }
 
@@ -34,25 +36,33 @@ public final class DataApis {
     public List<KafkaApi> apis() {
         return List.of(
                 new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
-                new KafkaApi(ApiKeys.FETCH, 4, 17, request -> new Fetch(services, request).start()),
+                new KafkaApi(
+                        ApiKeys.FETCH,
+                        4,
+                        17,
+                        request -> new Fetch(services, reads, request).start()),
                 KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 6, offsets::listOffsets),
                 KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
                 KafkaApi.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, this::initProducerId));
     }
 
     private CompletionStage<KafkaReply> produce(KafkaRequest request) {
-        Decompression decompression = decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
+        Decompression decompression =
+                decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
         return new Produce(services, request, decompression).start();
     }
 
-    /** Ids are random, like those of native producers, so that no node has to ask another for one. */
+    /**
+     * Ids are random, like those of native producers, so that no node has to ask another for one.
+     */
     private CompletionStage<InitProducerIdResponseData> initProducerId(KafkaRequest request) {
         var response = new InitProducerIdResponseData();
         if (request.data(InitProducerIdRequestData.class).transactionalId() == null) {
             response.setProducerId(random.nextLong(ProducedBatch.PRODUCER_ID_END));
         } else {
             // The only code on which both the Java client and librdkafka stop at once.
-response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()).setProducerEpoch((short) -1);
+            response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())
+                    .setProducerEpoch((short) -1);
         }
         return CompletableFuture.completedStage(response);
     }

@@ -1,20 +1,19 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.node.kafka.api.KafkaReply;
-import java.util.concurrent.CompletableFuture;
-import io.walrus.node.task.MemoryBudget;
-import io.walrus.node.kafka.api.KafkaRequest;
-import java.util.ArrayList;
-import java.util.concurrent.CompletionStage;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.task.NodeMemory;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.routing.RecordReads;
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -49,7 +48,7 @@ final class Fetch {
     private final KafkaServices services;
     private final KafkaRequest request;
     private final FetchRequestData data;
-    private final RecordReads reads;
+    private final FetchReads reads;
     private final MemoryBudget budget;
     private final long deadlineNanos;
     private final List<PartitionFetch> fetches = new ArrayList<>();
@@ -66,18 +65,20 @@ final class Fetch {
     private int replyBytes;
     private long reservedBytes;
 
-    Fetch(KafkaServices services, KafkaRequest request) {
+    Fetch(KafkaServices services, FetchReads reads, KafkaRequest request) {
         this.services = services;
         this.request = request;
         this.data = request.data(FetchRequestData.class);
-        this.reads = services.plane().recordReads();
+        this.reads = reads;
         this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
-        this.deadlineNanos = services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(data.maxWaitMs());
+        this.deadlineNanos =
+                services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(data.maxWaitMs());
     }
 
     CompletionStage<KafkaReply> start() {
         if (data.sessionEpoch() > 0) {
-            return CompletableFuture.completedStage(KafkaReply.of(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
+            return CompletableFuture.completedStage(
+                    KafkaReply.of(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
         }
         ClusterMetadata view = services.metadata().view();
         data.topics().forEach(topic -> add(view, topic));
@@ -86,8 +87,15 @@ final class Fetch {
     }
 
     private void add(ClusterMetadata view, FetchTopic topic) {
-        String name = request.version() < VERSION_WITH_IDS ? topic.topic() : services.topics().topic(view, topic.topicId()).map(TopicMetadata::name).orElse(null);
-        var topicResponse = new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
+        String name =
+                request.version() < VERSION_WITH_IDS
+                        ? topic.topic()
+                        : services.topics()
+                                .topic(view, topic.topicId())
+                                .map(TopicMetadata::name)
+                                .orElse(null);
+        var topicResponse =
+                new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
         response.responses().add(topicResponse);
         for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
             var fetch = new PartitionFetch(reads, name, wanted);
@@ -99,7 +107,10 @@ final class Fetch {
     /** Replies get shorter while half of the memory for them is in use. */
     private void round() {
         hasNews = false;
-        long wanted = Math.min(data.maxBytes(), fetches.stream().mapToLong(PartitionFetch::bytesMax).sum());
+        long wanted =
+                Math.min(
+                        data.maxBytes(),
+                        fetches.stream().mapToLong(PartitionFetch::bytesMax).sum());
         long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
         int bytesMax = (int) Math.max(0, Math.min(wanted, available));
         long needed = Math.max(bytesMax, services.memory().entryBytesMax());
@@ -110,7 +121,10 @@ final class Fetch {
         } else if (budget.tryReserve(needed)) {
             read(needed, bytesMax);
         } else {
-            budget.reserveLater(needed, true, () -> request.eventLoop().runOnContext(turn -> read(needed, bytesMax)));
+            budget.reserveLater(
+                    needed,
+                    true,
+                    () -> request.eventLoop().runOnContext(turn -> read(needed, bytesMax)));
         }
     }
 
@@ -123,25 +137,40 @@ final class Fetch {
         CompletionStage<Void> all = CompletableFuture.completedStage(null);
         var partitions = new Partitions(services);
         for (PartitionFetch fetch : fetches) {
-            all = all.thenCompose(before -> {
-                int bytesBefore = fetch.bytes();
-                return fetch.read(partitions, request.rights(), Math.max(0, bytesMax - replyBytes), replyBytes == 0).thenRun(() -> replyBytes += fetch.bytes() - bytesBefore);
-            });
+            all =
+                    all.thenCompose(
+                            before -> {
+                                int bytesBefore = fetch.bytes();
+                                return fetch.read(
+                                                partitions,
+                                                request.rights(),
+                                                Math.max(0, bytesMax - replyBytes),
+                                                replyBytes == 0)
+                                        .thenRun(() -> replyBytes += fetch.bytes() - bytesBefore);
+                            });
         }
-        all.thenRun(this::replyOrWait).exceptionally(failure -> {
-            reply.completeExceptionally(failure);
-            end();
-            return null;
-        });
+        all.thenRun(this::replyOrWait)
+                .exceptionally(
+                        failure -> {
+                            reply.completeExceptionally(failure);
+                            end();
+                            return null;
+                        });
     }
 
     private void replyOrWait() {
-        long millisLeft = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
-        if (replyBytes >= data.minBytes() || millisLeft <= 0 || fetches.isEmpty() || !request.isConnected()
-                || (replyBytes > 0 && spareBytes() <= 0) || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
+        long millisLeft =
+                TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
+        if (replyBytes >= data.minBytes()
+                || millisLeft <= 0
+                || fetches.isEmpty()
+                || !request.isConnected()
+                || (replyBytes > 0 && spareBytes() <= 0)
+                || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
             fetches.forEach(PartitionFetch::finish);
             reply.complete(KafkaReply.of(withLeaders()));
             end();
+            fetches.forEach(PartitionFetch::readAhead);
             return;
         }
         budget.release(reservedBytes - replyBytes);
@@ -151,7 +180,8 @@ final class Fetch {
             // Entries may have arrived before the watch began.
             hasNews = true;
         }
-        cancelTimer = services.scheduler().scheduleTimeout(Math.min(millisLeft, checkMillis), this::wake);
+        cancelTimer =
+                services.scheduler().scheduleTimeout(Math.min(millisLeft, checkMillis), this::wake);
         isWaiting.set(true);
         if (hasNews) {
             wake();
@@ -162,12 +192,17 @@ final class Fetch {
         ClusterMetadata view = services.metadata().view();
         Runnable watcher = this::wake;
         for (PartitionFetch fetch : fetches) {
-            fetch.partitionIn(view).ifPresent(partition -> {
-                unwatches.add(reads.watch(partition.name(), watcher));
-                if (partition.lastSegment().leaderNode() != services.nodeId()) {
-                    checkMillis = POLL_MILLIS;
-                }
-            });
+            fetch.partitionIn(view)
+                    .ifPresent(
+                            partition -> {
+                                unwatches.add(
+                                        services.plane()
+                                                .recordReads()
+                                                .watch(partition.name(), watcher));
+                                if (partition.lastSegment().leaderNode() != services.nodeId()) {
+                                    checkMillis = POLL_MILLIS;
+                                }
+                            });
         }
     }
 
@@ -188,9 +223,20 @@ final class Fetch {
     /** Names the current leaders, which saves a redirected consumer a Metadata request. */
     private FetchResponseData withLeaders() {
         for (PartitionFetch fetch : fetches) {
-            if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code() && request.version() >= VERSION_WITH_LEADERS) {
+            if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                    && request.version() >= VERSION_WITH_LEADERS) {
                 var now = new Partitions(services);
-                fetch.partitionIn(now.view()).ifPresent(partition -> now.leader(partition).ifPresent(leader -> nameLeader(fetch, leader, Brokers.leaderEpoch(partition))));
+                fetch.partitionIn(now.view())
+                        .ifPresent(
+                                partition ->
+                                        now.leader(partition)
+                                                .ifPresent(
+                                                        leader ->
+                                                                nameLeader(
+                                                                        fetch,
+                                                                        leader,
+                                                                        Brokers.leaderEpoch(
+                                                                                partition))));
             }
         }
         return response;
@@ -199,7 +245,12 @@ final class Fetch {
     private void nameLeader(PartitionFetch fetch, Node leader, int epoch) {
         fetch.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
         if (response.nodeEndpoints().find(leader.id()) == null) {
-            response.nodeEndpoints().add(new FetchResponseData.NodeEndpoint().setNodeId(leader.id()).setHost(leader.host()).setPort(leader.port()));
+            response.nodeEndpoints()
+                    .add(
+                            new FetchResponseData.NodeEndpoint()
+                                    .setNodeId(leader.id())
+                                    .setHost(leader.host())
+                                    .setPort(leader.port()));
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.walrus.node.kafka.data;
 
-import java.nio.ByteBuffer;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.protocol.RecordFormat;
+import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
@@ -16,14 +16,10 @@ import org.apache.kafka.common.utils.ByteUtils;
  */
 final class FetchedRecords implements RecordSink {
 
-    
-
-    
-
     private ByteBuffer out = ByteBuffer.allocate(0);
     private long nextOffset;
     private long endOffset;
-private int bytesMax;
+    private int bytesMax;
     private boolean takesOversized;
     private boolean isFull;
 
@@ -46,8 +42,10 @@ private int bytesMax;
      * Sets how many bytes the batches may have in total.
      *
      * @param takesOversized whether a first record is taken even if it is larger
- * @param endOffset the end of the partition
- */ void limit(int bytesMax, boolean takesOversized, long endOffset) { this.endOffset = endOffset;
+     * @param endOffset the end of the partition
+     */
+    void limit(int bytesMax, boolean takesOversized, long endOffset) {
+        this.endOffset = endOffset;
         this.bytesMax = bytesMax;
         this.takesOversized = takesOversized;
     }
@@ -82,8 +80,13 @@ private int bytesMax;
         entry = bytes;
         at = start;
         int flags = isRecord ? bytes.get(at++) : 0;
-        long timestamp = (flags & RecordFormat.TIMESTAMP) == 0 ? appendedMillis : RecordFormat.timeAt(bytes, at);
-        at += Integer.bitCount(flags & (RecordFormat.TIMESTAMP | RecordFormat.NOT_BEFORE)) * Long.BYTES;
+        long timestamp =
+                (flags & RecordFormat.TIMESTAMP) == 0
+                        ? appendedMillis
+                        : RecordFormat.timeAt(bytes, at);
+        at +=
+                Integer.bitCount(flags & (RecordFormat.TIMESTAMP | RecordFormat.NOT_BEFORE))
+                        * Long.BYTES;
         int keyLength = (flags & RecordFormat.KEY) == 0 ? -1 : varint();
         int keyAt = at;
         at += Math.max(0, keyLength);
@@ -94,7 +97,14 @@ private int bytesMax;
         int valueLength = (flags & RecordFormat.NULL_VALUE) == 0 ? bytes.limit() - valueAt : -1;
 
         long timestampDelta = batchCount == 0 ? 0 : timestamp - baseTimestamp;
-        int bodyBytes = 1 + ByteUtils.sizeOfVarlong(timestampDelta) + ByteUtils.sizeOfVarint(batchCount) + sizeOf(keyLength) + sizeOf(valueLength) + ByteUtils.sizeOfVarint(headerCount) + headerBytes;
+        int bodyBytes =
+                1
+                        + ByteUtils.sizeOfVarlong(timestampDelta)
+                        + ByteUtils.sizeOfVarint(batchCount)
+                        + sizeOf(keyLength)
+                        + sizeOf(valueLength)
+                        + ByteUtils.sizeOfVarint(headerCount)
+                        + headerBytes;
         if (!makeRoom(sizeOf(bodyBytes), timestamp)) {
             return false;
         }
@@ -115,15 +125,20 @@ private int bytesMax;
 
     private boolean makeRoom(int recordBytes, long timestamp) {
         int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
-        if (nextOffset >= endOffset) { return false; }
-if (needed > bytesMax - out.position() && !(takesOversized && out.position() == 0)) {
+        if (nextOffset >= endOffset) {
+            return false;
+        }
+        if (needed > bytesMax - out.position() && !(takesOversized && out.position() == 0)) {
             isFull = true;
             return false;
         }
         if (needed > out.remaining()) {
             // The remaining records are probably about as large as this one.
-long expected = out.position() + needed + (endOffset - nextOffset) * (recordBytes + recordBytes / 8 + 4);
-int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
+            long expected =
+                    out.position()
+                            + needed
+                            + (endOffset - nextOffset) * (recordBytes + recordBytes / 8 + 4);
+            int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
             out = ByteBuffer.allocate(Math.max(out.position() + needed, roomy)).put(out.flip());
         }
         if (batchCount == 0) {
@@ -140,7 +155,24 @@ int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
             return;
         }
         int size = out.position() - batchStart;
-        DefaultRecordBatch.writeHeader(out.slice(batchStart, size), nextOffset - batchCount, batchCount - 1, size, RecordBatch.CURRENT_MAGIC_VALUE, CompressionType.NONE, TimestampType.CREATE_TIME, baseTimestamp, maxTimestamp, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE, false, false, false, epoch, batchCount);
+        DefaultRecordBatch.writeHeader(
+                out.slice(batchStart, size),
+                nextOffset - batchCount,
+                batchCount - 1,
+                size,
+                RecordBatch.CURRENT_MAGIC_VALUE,
+                CompressionType.NONE,
+                TimestampType.CREATE_TIME,
+                baseTimestamp,
+                maxTimestamp,
+                RecordBatch.NO_PRODUCER_ID,
+                RecordBatch.NO_PRODUCER_EPOCH,
+                RecordBatch.NO_SEQUENCE,
+                false,
+                false,
+                false,
+                epoch,
+                batchCount);
         batchCount = 0;
     }
 

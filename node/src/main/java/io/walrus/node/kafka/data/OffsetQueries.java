@@ -1,17 +1,16 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.node.kafka.api.Brokers;
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
-import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.metadata.SegmentState;
-import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.metadata.SegmentMetadata;
-import java.util.concurrent.CompletionStage;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.routing.RecordReads;
-import org.apache.kafka.common.errors.ApiException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -49,32 +48,71 @@ final class OffsetQueries {
             var topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
             response.topics().add(topicResponse);
             for (ListOffsetsPartition wanted : topic.partitions()) {
-                var result = new ListOffsetsPartitionResponse().setPartitionIndex(wanted.partitionIndex());
+                var result =
+                        new ListOffsetsPartitionResponse()
+                                .setPartitionIndex(wanted.partitionIndex());
                 topicResponse.partitions().add(result);
-                all = all.thenCompose(before -> list(partitions, topic.name(), wanted, request))
-                        .thenAccept(found -> found.ifPresent(record -> result.setOffset(record.topicOffset()).setTimestamp(record.timestampMillis()).setLeaderEpoch(request.version() < VERSION_WITH_EPOCH ? -1 : record.leaderEpoch())))
-                        .handle((done, failure) -> failure == null ? result : result.setErrorCode(Partitions.readError(failure).code()));
+                all =
+                        all.thenCompose(before -> list(partitions, topic.name(), wanted, request))
+                                .thenAccept(
+                                        found ->
+                                                found.ifPresent(
+                                                        record ->
+                                                                result.setOffset(
+                                                                                record
+                                                                                        .topicOffset())
+                                                                        .setTimestamp(
+                                                                                record
+                                                                                        .timestampMillis())
+                                                                        .setLeaderEpoch(
+                                                                                request.version()
+                                                                                                < VERSION_WITH_EPOCH
+                                                                                        ? -1
+                                                                                        : record
+                                                                                                .leaderEpoch())))
+                                .handle(
+                                        (done, failure) ->
+                                                failure == null
+                                                        ? result
+                                                        : result.setErrorCode(
+                                                                Partitions.readError(failure)
+                                                                        .code()));
             }
         }
         return all.thenApply(done -> response);
     }
 
-    private CompletionStage<Optional<TimestampSearch.Found>> list(Partitions partitions, String topic, ListOffsetsPartition wanted, KafkaRequest request) {
+    private CompletionStage<Optional<TimestampSearch.Found>> list(
+            Partitions partitions,
+            String topic,
+            ListOffsetsPartition wanted,
+            KafkaRequest request) {
         long time = wanted.timestamp();
-        
-        TopicMetadata partition = partitions.find(topic, wanted.partitionIndex(), request.rights()::mayDescribe);
+
+        TopicMetadata partition =
+                partitions.find(topic, wanted.partitionIndex(), request.rights()::mayDescribe);
         partitions.requireLeader(partition, wanted.currentLeaderEpoch());
         if (time == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
-            return CompletableFuture.completedStage(bound(TopicOffsets.startOf(partition), partition.firstSegment()));
+            return CompletableFuture.completedStage(
+                    bound(TopicOffsets.startOf(partition), partition.firstSegment()));
         }
         if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP) {
             throw Errors.UNSUPPORTED_VERSION.exception();
         }
-        return reads.endOf(partitions.view(), partition).thenCompose(end -> time == ListOffsetsRequest.LATEST_TIMESTAMP ? CompletableFuture.completedStage(bound(end, partition.lastSegment())) : search.find(partitions.view(), partition, end, time, request));
+        return reads.endOf(partitions.view(), partition)
+                .thenCompose(
+                        end ->
+                                time == ListOffsetsRequest.LATEST_TIMESTAMP
+                                        ? CompletableFuture.completedStage(
+                                                bound(end, partition.lastSegment()))
+                                        : search.find(
+                                                partitions.view(), partition, end, time, request));
     }
 
-    private static Optional<TimestampSearch.Found> bound(long topicOffset, SegmentMetadata segment) {
-        return Optional.of(new TimestampSearch.Found(topicOffset, -1, Brokers.leaderEpoch(segment)));
+    private static Optional<TimestampSearch.Found> bound(
+            long topicOffset, SegmentMetadata segment) {
+        return Optional.of(
+                new TimestampSearch.Found(topicOffset, -1, Brokers.leaderEpoch(segment)));
     }
 
     CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request) {
@@ -87,8 +125,23 @@ final class OffsetQueries {
             for (OffsetForLeaderPartition wanted : topic.partitions()) {
                 var result = new EpochEndOffset().setPartition(wanted.partition());
                 topicResponse.partitions().add(result);
-                all = all.thenCompose(before -> endOfEpoch(partitions, topic.topic(), wanted, request))
-                        .handle((end, failure) -> failure == null ? result.setEndOffset(end).setLeaderEpoch(end < 0 ? -1 : wanted.leaderEpoch()) : result.setErrorCode(Partitions.readError(failure).code()));
+                all =
+                        all.thenCompose(
+                                        before ->
+                                                endOfEpoch(
+                                                        partitions, topic.topic(), wanted, request))
+                                .handle(
+                                        (end, failure) ->
+                                                failure == null
+                                                        ? result.setEndOffset(end)
+                                                                .setLeaderEpoch(
+                                                                        end < 0
+                                                                                ? -1
+                                                                                : wanted
+                                                                                        .leaderEpoch())
+                                                        : result.setErrorCode(
+                                                                Partitions.readError(failure)
+                                                                        .code()));
             }
         }
         return all.thenApply(done -> response);
@@ -98,16 +151,27 @@ final class OffsetQueries {
      * A failover raises the epoch of the segment that it interrupts, so an epoch belongs to the
      * first segment that has reached it. An epoch that the partition has not reached has no end.
      */
-    private CompletionStage<Long> endOfEpoch(Partitions partitions, String topic, OffsetForLeaderPartition wanted, KafkaRequest request) {
-        TopicMetadata partition = partitions.find(topic, wanted.partition(), request.rights()::mayDescribe);
+    private CompletionStage<Long> endOfEpoch(
+            Partitions partitions,
+            String topic,
+            OffsetForLeaderPartition wanted,
+            KafkaRequest request) {
+        TopicMetadata partition =
+                partitions.find(topic, wanted.partition(), request.rights()::mayDescribe);
         partitions.requireLeader(partition, wanted.currentLeaderEpoch());
         if (wanted.leaderEpoch() < 0 || wanted.leaderEpoch() > Brokers.leaderEpoch(partition)) {
             return CompletableFuture.completedStage(-1L);
         }
-        SegmentMetadata segment = partition.segments().stream().filter(each -> Brokers.leaderEpoch(each) >= wanted.leaderEpoch()).findFirst().orElseThrow();
+        SegmentMetadata segment =
+                partition.segments().stream()
+                        .filter(each -> Brokers.leaderEpoch(each) >= wanted.leaderEpoch())
+                        .findFirst()
+                        .orElseThrow();
         if (segment.state() == SegmentState.OPEN) {
             return reads.endOf(partitions.view(), partition);
         }
-        return CompletableFuture.completedStage(TopicOffsets.baseOf(partitions.view(), partition, segment.number() + 1).orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception));
+        return CompletableFuture.completedStage(
+                TopicOffsets.baseOf(partitions.view(), partition, segment.number() + 1)
+                        .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception));
     }
 }

@@ -1,40 +1,37 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.SegmentMetadata;
-import java.util.concurrent.CompletionStage;
-import io.walrus.metadata.SegmentState;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.routing.RecordReads;
-import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.kafka.api.Brokers;
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
-import io.walrus.node.cursor.TopicOffsets;
-import org.jspecify.annotations.Nullable;
-import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.KafkaRights;
+import io.walrus.node.kafka.api.KafkaTopics;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** One partition of a {@link Fetch}. Each read continues where the previous one stopped. */
 final class PartitionFetch {
 
-    private final RecordReads reads;
+    private final FetchReads reads;
     private final @Nullable String topic;
     private final FetchPartition wanted;
-    private final FetchedRecords records;
+
     private final PartitionData result = new PartitionData();
 
-    /** The id of the partition that was read first; a later one of the same name is another. */
-    private long topicId;
+    private FetchedRecords records;
+
+    /** What the latest read covered. */
+    private FetchReads.@Nullable Range range;
 
     /**
      * @param topic null if the client named an unknown topic id
      */
-    PartitionFetch(RecordReads reads, @Nullable String topic, FetchPartition wanted) {
+    PartitionFetch(FetchReads reads, @Nullable String topic, FetchPartition wanted) {
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
@@ -44,7 +41,9 @@ final class PartitionFetch {
 
     /** Returns the partition, if it exists. */
     Optional<TopicMetadata> partitionIn(ClusterMetadata view) {
-        return topic == null ? Optional.empty() : KafkaTopics.partition(view, topic, wanted.partition());
+        return topic == null
+                ? Optional.empty()
+                : KafkaTopics.partition(view, topic, wanted.partition());
     }
 
     int bytes() {
@@ -71,16 +70,20 @@ final class PartitionFetch {
      * @param moreBytesMax what the reply as a whole can still take
      * @param isFirst whether the reply has no records yet, and so takes one of any size
      */
-    CompletionStage<Void> read(Partitions partitions, KafkaRights rights, int moreBytesMax, boolean isFirst) {
+    CompletionStage<Void> read(
+            Partitions partitions, KafkaRights rights, int moreBytesMax, boolean isFirst) {
         try {
             TopicMetadata partition = find(partitions, rights);
             int bytesMax = Math.min(bytesMax(), records.bytes() + moreBytesMax);
             return reads.endOf(partitions.view(), partition)
-                    .thenCompose(end -> {
-                        requireInRange(partition, end);
-                        records.limit(bytesMax, isFirst, end);
-                        return readOn(partitions.view(), partition, end, bytesMax);
-                    })
+                    .thenCompose(
+                            end -> {
+                                requireInRange(partition, end);
+                                return read(
+                                        new FetchReads.Range(
+                                                partitions.view(), partition, end, bytesMax),
+                                        isFirst);
+                            })
                     .exceptionally(this::fail);
         } catch (ApiException refused) {
             return CompletableFuture.completedStage(fail(refused));
@@ -92,10 +95,10 @@ final class PartitionFetch {
             throw Errors.UNKNOWN_TOPIC_ID.exception();
         }
         TopicMetadata partition = partitions.find(topic, wanted.partition(), rights::mayRead);
-        if (topicId != 0 && topicId != partition.id()) {
+        if (range != null && range.partition().id() != partition.id()) {
             throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
         }
-        topicId = partition.id();
+
         partitions.requireLeader(partition, wanted.currentLeaderEpoch());
         return partition;
     }
@@ -108,21 +111,15 @@ final class PartitionFetch {
         }
     }
 
-    /** Reads one segment. A lost segment is a gap in the offsets, which consumers pass over. */
-    private CompletionStage<Void> readOn(ClusterMetadata view, TopicMetadata partition, long end, int bytesMax) {
-        for (long next = records.nextOffset(); next < end && !records.isFull(); ) {
-            CursorPosition place = TopicOffsets.placeOf(view, partition, next).orElseThrow();
-            SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
-            if (segment.state() == SegmentState.SEALED && segment.isLost(view)) {
-                next += segment.count().orElseThrow() - place.offset();
-                continue;
-            }
-            long from = next;
-            records.startBatch(from, Brokers.leaderEpoch(segment));
-            return reads.readInto(partition, place, bytesMax - records.bytes(), records)
-                    .thenCompose(done -> records.nextOffset() > from ? readOn(view, partition, end, bytesMax) : CompletableFuture.completedStage(null));
-        }
-        return CompletableFuture.completedStage(null);
+    private CompletionStage<Void> read(FetchReads.Range available, boolean isFirst) {
+        range = available;
+        return reads.orPrepared(available, records)
+                .thenCompose(
+                        start -> {
+                            records = start;
+                            records.limit(available.bytesMax(), isFirst, available.end());
+                            return reads.fill(available, records);
+                        });
     }
 
     private @Nullable Void fail(Throwable failure) {
@@ -130,11 +127,20 @@ final class PartitionFetch {
         return null;
     }
 
-    /** Records that were read before an error are returned; the next fetch meets the error again. */
+    /**
+     * Records that were read before an error are returned; the next fetch meets the error again.
+     */
     void finish() {
         if (records.bytes() > 0) {
             result.setErrorCode(Errors.NONE.code());
         }
         result.setRecords(records.build());
+    }
+
+    /** Prepares the next fetch of a consumer for which more entries are waiting. */
+    void readAhead() {
+        if (range != null && records.isFull() && records.bytes() > 0) {
+            reads.readAhead(range, records.nextOffset());
+        }
     }
 }

@@ -1,16 +1,16 @@
 package io.walrus.node.kafka.data;
 
-import java.util.List;
-import java.util.concurrent.CompletionStage;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.segment.Refusals;
-import io.walrus.node.kafka.api.Brokers;
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
-import java.util.function.Predicate;
-import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.segment.Refusals;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
@@ -44,12 +44,13 @@ final class Partitions {
         if (!right.test(topic)) {
             throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
         }
-        return KafkaTopics.partition(view, topic, index).orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+        return KafkaTopics.partition(view, topic, index)
+                .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
     }
 
     /**
-     * Refuses a client that should use another node. A client with an older epoch is served if
-     * this node still leads, because every rollover raises the epoch.
+     * Refuses a client that should use another node. A client with an older epoch is served if this
+     * node still leads, because every rollover raises the epoch.
      */
     void requireLeader(TopicMetadata partition, int clientEpoch) {
         if (clientEpoch > Brokers.leaderEpoch(partition)) {
@@ -68,7 +69,9 @@ final class Partitions {
     static long timestampAfterMillisMax(TopicMetadata partition) {
         String configured = partition.settings().get("message.timestamp.after.max.ms");
         // Halved, so that adding it to the current time cannot overflow.
-        return configured == null ? TIMESTAMP_AFTER_MILLIS_DEFAULT : Math.min(Long.parseLong(configured.strip()), Long.MAX_VALUE / 2);
+        return configured == null
+                ? TIMESTAMP_AFTER_MILLIS_DEFAULT
+                : Math.min(Long.parseLong(configured.strip()), Long.MAX_VALUE / 2);
     }
 
     /** The error for a failed read; consumers throw on any code that Kafka would not send. */
@@ -85,6 +88,10 @@ final class Partitions {
     }
 
     /** Completes when all the stages have. */
-static CompletionStage<Void> all(List<CompletionStage<?>> stages) {
-return CompletableFuture.allOf(stages.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture<?>[]::new)); }
+    static CompletionStage<Void> all(List<CompletionStage<?>> stages) {
+        return CompletableFuture.allOf(
+                stages.stream()
+                        .map(CompletionStage::toCompletableFuture)
+                        .toArray(CompletableFuture<?>[]::new));
+    }
 }

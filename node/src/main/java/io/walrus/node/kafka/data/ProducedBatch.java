@@ -1,13 +1,13 @@
 package io.walrus.node.kafka.data;
 
-import java.util.ArrayList;
-import io.walrus.protocol.RecordCommand;
+import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
-import java.util.List;
-import java.nio.ByteBuffer;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import java.nio.BufferUnderflowException;
-import io.walrus.node.storage.Payloads;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -51,7 +51,11 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
      * @param timestampMillisMax the latest timestamp that a record may have
      * @param keepsTimestamps false if the topic uses the time of the append instead
      */
-    record Rules(int memoryBytesMax, int recordBytesMax, long timestampMillisMax, boolean keepsTimestamps) {}
+    record Rules(
+            int memoryBytesMax,
+            int recordBytesMax,
+            long timestampMillisMax,
+            boolean keepsTimestamps) {}
 
     /**
      * Converts the only batch of some records.
@@ -64,18 +68,30 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
         }
         batch.ensureValid();
         try {
-            ByteBuffer stored = records.buffer().slice().limit(batch.sizeInBytes()).position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            ByteBuffer stored =
+                    records.buffer()
+                            .slice()
+                            .limit(batch.sizeInBytes())
+                            .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
             int count = countOf(batch);
             ByteBuffer in = decompression.recordsOf(batch, stored, rules.memoryBytesMax());
             if (count > in.remaining() / RECORD_BYTES_MIN) {
-                throw new InvalidRecordException("%d records cannot fit in %d bytes".formatted(count, in.remaining()));
+                throw new InvalidRecordException(
+                        "%d records cannot fit in %d bytes".formatted(count, in.remaining()));
             }
             long memoryBytes = in.remaining() + (long) count * (GROWTH_BYTES + OBJECT_BYTES);
             if (count > RecordCommand.BATCH_RECORDS_MAX || memoryBytes > rules.memoryBytesMax()) {
-                throw new RecordTooLargeException("a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size".formatted(count, in.remaining()));
+                throw new RecordTooLargeException(
+                        "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size"
+                                .formatted(count, in.remaining()));
             }
-            return new ProducedBatch(convert(in, count, batch.baseTimestamp(), rules), sequenceOf(batch), memoryBytes);
-        } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException malformed) {
+            return new ProducedBatch(
+                    convert(in, count, batch.baseTimestamp(), rules),
+                    sequenceOf(batch),
+                    memoryBytes);
+        } catch (BufferUnderflowException
+                | IllegalArgumentException
+                | IndexOutOfBoundsException malformed) {
             throw new CorruptRecordException("the batch is malformed: " + malformed, malformed);
         }
     }
@@ -87,7 +103,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
         int count = batch.countOrNull();
         long offsets = batch.lastOffset() - batch.baseOffset() + 1;
         if (count < 1 || count != offsets) {
-            throw new InvalidRecordException("expected at least one record and one offset for each, found %d records and %d offsets".formatted(count, offsets));
+            throw new InvalidRecordException(
+                    "expected at least one record and one offset for each, found %d records and %d offsets"
+                            .formatted(count, offsets));
         }
         return count;
     }
@@ -98,13 +116,17 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
             return ProducerSequence.NONE;
         }
         if (batch.baseSequence() < 0 || batch.producerEpoch() < 0) {
-            throw new InvalidRecordException("expected a sequence number and an epoch of at least 0, found %d and %d".formatted(batch.baseSequence(), batch.producerEpoch()));
+            throw new InvalidRecordException(
+                    "expected a sequence number and an epoch of at least 0, found %d and %d"
+                            .formatted(batch.baseSequence(), batch.producerEpoch()));
         }
         long id = PRODUCER_ID_END + batch.producerId() % PRODUCER_ID_END;
-        return new ProducerSequence((id << EPOCH_BITS) | batch.producerEpoch(), batch.baseSequence());
+        return new ProducerSequence(
+                (id << EPOCH_BITS) | batch.producerEpoch(), batch.baseSequence());
     }
 
-    private static List<ByteBuffer> convert(ByteBuffer in, int count, long baseTimestamp, Rules rules) {
+    private static List<ByteBuffer> convert(
+            ByteBuffer in, int count, long baseTimestamp, Rules rules) {
         var records = new ArrayList<ByteBuffer>(count);
         ByteBuffer out = ByteBuffer.allocate(in.remaining() + count * GROWTH_BYTES);
         int end = in.limit();
@@ -114,7 +136,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
             int start = out.position() + Payloads.ROOM_BYTES;
             convertRecord(in, out.position(start), baseTimestamp, rules);
             if (out.position() - start > rules.recordBytesMax()) {
-                throw new RecordTooLargeException("a record may have at most %d bytes, found %d; raise the node's frameBytesMax".formatted(rules.recordBytesMax(), out.position() - start));
+                throw new RecordTooLargeException(
+                        "a record may have at most %d bytes, found %d; raise the node's frameBytesMax"
+                                .formatted(rules.recordBytesMax(), out.position() - start));
             }
             records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
             requireEnd(in);
@@ -125,7 +149,8 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
     }
 
     /** Kafka puts the headers after the value, and Walrus before it. */
-    private static void convertRecord(ByteBuffer in, ByteBuffer out, long baseTimestamp, Rules rules) {
+    private static void convertRecord(
+            ByteBuffer in, ByteBuffer out, long baseTimestamp, Rules rules) {
         int flagsAt = out.position();
         out.put((byte) 0);
         in.get();
@@ -144,7 +169,8 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
         if (valueLength < 0) {
             flags |= RecordFormat.NULL_VALUE;
         } else {
-            out.put(out.position(), in, valueAt, valueLength).position(out.position() + valueLength);
+            out.put(out.position(), in, valueAt, valueLength)
+                    .position(out.position() + valueLength);
         }
         out.put(flagsAt, (byte) flags);
     }
@@ -154,7 +180,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
             return 0;
         }
         if (timestamp < 0 || timestamp > rules.timestampMillisMax()) {
-            throw new InvalidTimestampException("a record's timestamp must be between 0 and %d, found %d; see the topic's message.timestamp.after.max.ms".formatted(rules.timestampMillisMax(), timestamp));
+            throw new InvalidTimestampException(
+                    "a record's timestamp must be between 0 and %d, found %d; see the topic's message.timestamp.after.max.ms"
+                            .formatted(rules.timestampMillisMax(), timestamp));
         }
         out.putLong(timestamp);
         return RecordFormat.TIMESTAMP;
@@ -184,14 +212,17 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
 
     private static int checked(int length, ByteBuffer in) {
         if (length < 0 || length > in.remaining()) {
-            throw new InvalidRecordException("expected a length of 0 to %d in a record, found %d".formatted(in.remaining(), length));
+            throw new InvalidRecordException(
+                    "expected a length of 0 to %d in a record, found %d"
+                            .formatted(in.remaining(), length));
         }
         return length;
     }
 
     private static void requireEnd(ByteBuffer in) {
         if (in.hasRemaining()) {
-            throw new InvalidRecordException("found %d unexpected bytes after a record".formatted(in.remaining()));
+            throw new InvalidRecordException(
+                    "found %d unexpected bytes after a record".formatted(in.remaining()));
         }
     }
 }

@@ -1,31 +1,28 @@
 package io.walrus.node.kafka.data;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Instant;
-import java.nio.ByteBuffer;
-import org.junit.jupiter.api.Test;
-import java.util.List;
-import io.vertx.core.buffer.Buffer;
-import org.junit.jupiter.params.provider.EnumSource;
-import io.walrus.protocol.TopicRecord;
-import java.util.stream.Stream;import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.TopicRecord;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.CompressionType;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.record.TimestampType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class BatchConversionTest {
 
@@ -33,35 +30,59 @@ final class BatchConversionTest {
         new SimpleRecord(1_000, bytes("key"), bytes("value")),
         new SimpleRecord(3, bytes(""), bytes("")),
         new SimpleRecord(999_999, bytes("k".repeat(300)), null),
-        new SimpleRecord(0, null, bytes("v".repeat(70_000)), new Header[] {new RecordHeader("trace", bytes("t".repeat(127))), new RecordHeader("trace", null), new RecordHeader("größe", bytes(""))})
+        new SimpleRecord(
+                0,
+                null,
+                bytes("v".repeat(70_000)),
+                new Header[] {
+                    new RecordHeader("trace", bytes("t".repeat(127))),
+                    new RecordHeader("trace", null),
+                    new RecordHeader("größe", bytes(""))
+                })
     };
 
     @ParameterizedTest
     @EnumSource(CompressionType.class)
     void consumerGetsWhatTheProducerSent(CompressionType codec) {
-        ProducedBatch batch = Batches.produce(MemoryRecords.withRecords(Compression.of(codec).build(), RECORDS));
+        ProducedBatch batch =
+                Batches.produce(MemoryRecords.withRecords(Compression.of(codec).build(), RECORDS));
 
         MemoryRecords fetched = Batches.fetch(batch, 1 << 20);
 
         assertThat(Batches.recordsOf(fetched)).containsExactly(RECORDS);
-        assertThat(fetched.records()).extracting(record -> record.offset()).containsExactly(40L, 41L, 42L, 43L);
+        assertThat(fetched.records())
+                .extracting(record -> record.offset())
+                .containsExactly(40L, 41L, 42L, 43L);
         assertThat(fetched.firstBatch().partitionLeaderEpoch()).isEqualTo(3);
         assertThat(fetched.firstBatch().maxTimestamp()).isEqualTo(999_999);
     }
 
     @Test
     void nativeReaderGetsWhatTheProducerSent() {
-        List<ByteBuffer> records = Batches.produce(MemoryRecords.withRecords(Compression.NONE, RECORDS)).records();
+        List<ByteBuffer> records =
+                Batches.produce(MemoryRecords.withRecords(Compression.NONE, RECORDS)).records();
 
-        assertThat(Batches.decode(records.get(2))).isEqualTo(TopicRecord.of("k".repeat(300), null).withTimestamp(Instant.ofEpochMilli(999_999)));
-        assertThat(Batches.decode(records.get(3))).isEqualTo(TopicRecord.of(null, "v".repeat(70_000)).withTimestamp(Instant.EPOCH).withHeader("trace", "t".repeat(127)).withHeader("trace", (Buffer) null).withHeader("größe", ""));
+        assertThat(Batches.decode(records.get(2)))
+                .isEqualTo(
+                        TopicRecord.of("k".repeat(300), null)
+                                .withTimestamp(Instant.ofEpochMilli(999_999)));
+        assertThat(Batches.decode(records.get(3)))
+                .isEqualTo(
+                        TopicRecord.of(null, "v".repeat(70_000))
+                                .withTimestamp(Instant.EPOCH)
+                                .withHeader("trace", "t".repeat(127))
+                                .withHeader("trace", (Buffer) null)
+                                .withHeader("größe", ""));
     }
 
     @Test
     void recordWithoutATimestampHasItsAppendTime() {
-        ProducedBatch batch = Batches.produce(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(bytes("v"))));
+        ProducedBatch batch =
+                Batches.produce(
+                        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(bytes("v"))));
 
-        assertThat(Batches.recordsOf(Batches.fetch(batch, 100))).containsExactly(new SimpleRecord(Batches.APPENDED_MILLIS, bytes("v")));
+        assertThat(Batches.recordsOf(Batches.fetch(batch, 100)))
+                .containsExactly(new SimpleRecord(Batches.APPENDED_MILLIS, bytes("v")));
     }
 
     @Test
@@ -74,15 +95,26 @@ final class BatchConversionTest {
 
     @Test
     void eachEpochOfAProducerIsAnotherProducer() {
-        assertThat(Stream.of(producer(0, 0), producer(0, 1), producer(1, 0), producer(ProducedBatch.PRODUCER_ID_END - 1, Short.MAX_VALUE))).doesNotHaveDuplicates().allMatch(id -> id > 0);
+        assertThat(
+                        Stream.of(
+                                producer(0, 0),
+                                producer(0, 1),
+                                producer(1, 0),
+                                producer(ProducedBatch.PRODUCER_ID_END - 1, Short.MAX_VALUE)))
+                .doesNotHaveDuplicates()
+                .allMatch(id -> id > 0);
     }
 
     @ParameterizedTest
     @EnumSource(value = CompressionType.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     void compressionBombIsRefused(CompressionType codec) {
-        var bomb = MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(new byte[4 << 20]));
+        var bomb =
+                MemoryRecords.withRecords(
+                        Compression.of(codec).build(), new SimpleRecord(new byte[4 << 20]));
 
-        assertThatThrownBy(() -> Batches.produce(bomb)).isInstanceOf(RecordTooLargeException.class).hasMessageContaining("more than 1048576 bytes once it is decompressed");
+        assertThatThrownBy(() -> Batches.produce(bomb))
+                .isInstanceOf(RecordTooLargeException.class)
+                .hasMessageContaining("more than 1048576 bytes once it is decompressed");
     }
 
     @Test
@@ -97,15 +129,44 @@ final class BatchConversionTest {
         var flipped = MemoryRecords.withRecords(Compression.NONE, RECORDS);
         flipped.buffer().put(100, (byte) 1);
 
-        assertThatThrownBy(() -> Batches.produce(flipped)).isInstanceOf(CorruptRecordException.class);
-        assertThatThrownBy(() -> Batches.produce(Batches.around(CompressionType.NONE, Integer.MAX_VALUE, new byte[7]))).isInstanceOf(InvalidRecordException.class);
-        assertThatThrownBy(() -> Batches.produce(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[100_001])))).isInstanceOf(RecordTooLargeException.class);
-        assertThatThrownBy(() -> Batches.produce(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1_000_001, bytes("v"))))).isInstanceOf(InvalidTimestampException.class);
-        assertThatThrownBy(() -> Batches.produce(MemoryRecords.withTransactionalRecords(Compression.NONE, 1, (short) 0, 0, RECORDS))).hasMessageContaining("does not support transactions");
+        assertThatThrownBy(() -> Batches.produce(flipped))
+                .isInstanceOf(CorruptRecordException.class);
+        assertThatThrownBy(
+                        () ->
+                                Batches.produce(
+                                        Batches.around(
+                                                CompressionType.NONE,
+                                                Integer.MAX_VALUE,
+                                                new byte[7])))
+                .isInstanceOf(InvalidRecordException.class);
+        assertThatThrownBy(
+                        () ->
+                                Batches.produce(
+                                        MemoryRecords.withRecords(
+                                                Compression.NONE,
+                                                new SimpleRecord(new byte[100_001]))))
+                .isInstanceOf(RecordTooLargeException.class);
+        assertThatThrownBy(
+                        () ->
+                                Batches.produce(
+                                        MemoryRecords.withRecords(
+                                                Compression.NONE,
+                                                new SimpleRecord(1_000_001, bytes("v")))))
+                .isInstanceOf(InvalidTimestampException.class);
+        assertThatThrownBy(
+                        () ->
+                                Batches.produce(
+                                        MemoryRecords.withTransactionalRecords(
+                                                Compression.NONE, 1, (short) 0, 0, RECORDS)))
+                .hasMessageContaining("does not support transactions");
     }
 
     private static long producer(long id, int epoch) {
-        return Batches.produce(MemoryRecords.withIdempotentRecords(Compression.NONE, id, (short) epoch, 0, RECORDS[0])).first().producer();
+        return Batches.produce(
+                        MemoryRecords.withIdempotentRecords(
+                                Compression.NONE, id, (short) epoch, 0, RECORDS[0]))
+                .first()
+                .producer();
     }
 
     private static byte[] bytes(String text) {

@@ -1,33 +1,23 @@
 package io.walrus.node.kafka.data;
 
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.util.List;
-import io.walrus.protocol.TopicRecord;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.RecordFormat;
-import java.util.ArrayList;import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.CorruptRecordException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
-
-import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.header.internals.RecordHeader;
+import io.walrus.protocol.TopicRecord;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.record.TimestampType;
 
 /** Builds batches with Kafka's own classes, and sends them through both conversions. */
 final class Batches {
 
-    static final ProducedBatch.Rules RULES = new ProducedBatch.Rules(1 << 20, 100_000, 1_000_000, true);
+    static final ProducedBatch.Rules RULES =
+            new ProducedBatch.Rules(1 << 20, 100_000, 1_000_000, true);
 
     /** The append time of every record. */
     static final long APPENDED_MILLIS = 777;
@@ -41,8 +31,26 @@ final class Batches {
     /** A batch with a valid header and checksum around any bytes. */
     static MemoryRecords around(CompressionType codec, int count, byte[] body) {
         int size = DefaultRecordBatch.RECORD_BATCH_OVERHEAD + body.length;
-        ByteBuffer bytes = ByteBuffer.allocate(size).put(DefaultRecordBatch.RECORD_BATCH_OVERHEAD, body);
-        DefaultRecordBatch.writeHeader(bytes, 0, count - 1, size, (byte) 2, codec, TimestampType.CREATE_TIME, 5, 5, -1, (short) -1, -1, false, false, false, -1, count);
+        ByteBuffer bytes =
+                ByteBuffer.allocate(size).put(DefaultRecordBatch.RECORD_BATCH_OVERHEAD, body);
+        DefaultRecordBatch.writeHeader(
+                bytes,
+                0,
+                count - 1,
+                size,
+                (byte) 2,
+                codec,
+                TimestampType.CREATE_TIME,
+                5,
+                5,
+                -1,
+                (short) -1,
+                -1,
+                false,
+                false,
+                false,
+                -1,
+                count);
         return MemoryRecords.readableRecords(bytes.clear());
     }
 
@@ -52,7 +60,11 @@ final class Batches {
         fetched.limit(bytesMax, true, Long.MAX_VALUE / 1_000_000);
         fetched.startBatch(40, 3);
         for (ByteBuffer record : batch.records()) {
-            if (!fetched.offer(APPENDED_MILLIS, record.asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN), record.position(), true)) {
+            if (!fetched.offer(
+                    APPENDED_MILLIS,
+                    record.asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN),
+                    record.position(),
+                    true)) {
                 break;
             }
         }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -72,6 +73,24 @@ final class DataApisTest {
         var consumer = consumerOf(topic);
         assertThat(poll(consumer, 400)).extracting(ConsumerRecord::value).isEqualTo(values);
         assertThat(consumer.endOffsets(consumer.assignment()).values()).containsExactly(400L);
+    }
+
+    @Test
+    void consumerThatCatchesUpInSmallFetchesGetsEachRecordOnceAlsoAfterASeek() {
+        String topic = create("catching-up");
+        produce(topic, batch(0, 300));
+        produce(topic, batch(300, 200));
+        var consumer = CLUSTER.consumer("max.partition.fetch.bytes", 500);
+        var partition = new TopicPartition(topic, 0);
+        consumer.assign(List.of(partition));
+
+        assertThat(poll(consumer, 500))
+                .extracting(ConsumerRecord::offset)
+                .isEqualTo(LongStream.range(0, 500).boxed().toList());
+        consumer.seek(partition, 77);
+        assertThat(poll(consumer, 423))
+                .extracting(ConsumerRecord::offset)
+                .isEqualTo(LongStream.range(77, 500).boxed().toList());
     }
 
     @Test

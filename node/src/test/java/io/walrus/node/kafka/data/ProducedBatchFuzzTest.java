@@ -1,28 +1,17 @@
 package io.walrus.node.kafka.data;
 
-import java.time.Instant;
-import io.walrus.fuzz.Fuzzed;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.walrus.fuzz.Corpus;
-import java.util.List;
+import io.walrus.fuzz.Fuzzed;
 import io.walrus.protocol.TopicRecord;
+import java.time.Instant;
 import java.util.Arrays;
-import org.junit.jupiter.api.Test;import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.compress.Compression;
+import java.util.List;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.CorruptRecordException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
-
-import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.CompressionType;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.record.TimestampType;
+import org.junit.jupiter.api.Test;
 
 final class ProducedBatchFuzzTest {
 
@@ -37,7 +26,11 @@ final class ProducedBatchFuzzTest {
         if (input.length < 2) {
             return;
         }
-        MemoryRecords sent = Batches.around(CompressionType.forId(Math.floorMod(input[0], 5)), input[1], Arrays.copyOfRange(input, 2, input.length));
+        MemoryRecords sent =
+                Batches.around(
+                        CompressionType.forId(Math.floorMod(input[0], 5)),
+                        input[1],
+                        Arrays.copyOfRange(input, 2, input.length));
         ProducedBatch batch;
         try {
             batch = Batches.produce(sent);
@@ -48,8 +41,14 @@ final class ProducedBatchFuzzTest {
         List<TopicRecord> stored = batch.records().stream().map(Batches::decode).toList();
         ProducedBatch again = Batches.produce(Batches.fetch(batch, 2 << 20));
         assertThat(stored).hasSize(input[1]);
-        assertThat(again.records().stream().map(Batches::decode)).containsExactlyElementsOf(stored.stream().map(ProducedBatchFuzzTest::dated).toList()); }
+        assertThat(again.records().stream().map(Batches::decode))
+                .containsExactlyElementsOf(
+                        stored.stream().map(ProducedBatchFuzzTest::dated).toList());
+    }
 
-private static TopicRecord dated(TopicRecord record) { return record.timestampMillis() == TopicRecord.NO_TIME ? record.withTimestamp(Instant.ofEpochMilli(Batches.APPENDED_MILLIS)) : record;
+    private static TopicRecord dated(TopicRecord record) {
+        return record.timestampMillis() == TopicRecord.NO_TIME
+                ? record.withTimestamp(Instant.ofEpochMilli(Batches.APPENDED_MILLIS))
+                : record;
     }
 }

@@ -1,0 +1,125 @@
+package io.walrus.node.kafka.data;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.routing.RecordReads;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Scheduler;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Fills the batches of fetches, and reads ahead for consumers that are catching up.
+ *
+ * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
+ * prepares that reply in the meantime. Acknowledged entries never change, which keeps a prepared
+ * reply valid for any consumer that asks for the same offset. Any thread may call.
+ */
+final class FetchReads {
+
+    /** A consumer that takes longer than this gains little from reading ahead. */
+    private static final long KEEP_MILLIS = 1_000;
+
+    /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
+    record Range(ClusterMetadata view, TopicMetadata partition, long end, int bytesMax) {}
+
+    private record Start(long topicId, long topicOffset) {}
+
+    private record Ahead(CompletableFuture<FetchedRecords> records, int bytesMax) {}
+
+    private final RecordReads reads;
+    private final MemoryBudget budget;
+    private final Scheduler scheduler;
+    private final Map<Start, Ahead> prepared = new ConcurrentHashMap<>();
+
+    FetchReads(KafkaServices services) {
+        this.reads = services.plane().recordReads();
+        this.budget = services.memory().budget(NodeMemory.Use.READ_AHEAD);
+        this.scheduler = services.scheduler();
+    }
+
+    CompletionStage<Long> endOf(ClusterMetadata view, TopicMetadata partition) {
+        return reads.endOf(view, partition);
+    }
+
+    /** Returns records that were read ahead in place of empty ones, or else the given records. */
+    CompletionStage<FetchedRecords> orPrepared(Range range, FetchedRecords records) {
+        Ahead ahead =
+                records.bytes() > 0
+                        ? null
+                        : prepared.remove(new Start(range.partition().id(), records.nextOffset()));
+        if (ahead == null) {
+            return CompletableFuture.completedStage(records);
+        }
+        return release(ahead)
+                .thenApply(
+                        found ->
+                                found.bytes() > 0 && found.bytes() <= range.bytesMax()
+                                        ? found
+                                        : records);
+    }
+
+    /** Starts to read from an offset, unless that would take the memory of the node's groups. */
+    void readAhead(Range range, long topicOffset) {
+        if (budget.freeBytes() - range.bytesMax() < budget.limitBytes() / 2) {
+            return;
+        }
+        var start = new Start(range.partition().id(), topicOffset);
+        var ahead = new Ahead(new CompletableFuture<>(), range.bytesMax());
+        if (prepared.putIfAbsent(start, ahead) != null) {
+            return;
+        }
+        budget.reserve(ahead.bytesMax());
+        var records = new FetchedRecords(topicOffset);
+        records.limit(range.bytesMax(), false, range.end());
+        // After a failure, the fetch itself continues at the entry that failed.
+        CompletableFuture.completedStage(records)
+                .thenCompose(empty -> fill(range, empty))
+                .whenComplete((done, failure) -> ahead.records().complete(records));
+        scheduler.schedule(KEEP_MILLIS, () -> discard(start));
+    }
+
+    /** The timer knows only the key, so it keeps no records alive that a fetch has taken. */
+    private void discard(Start start) {
+        Ahead unclaimed = prepared.remove(start);
+        if (unclaimed != null) {
+            var unused = release(unclaimed);
+        }
+    }
+
+    /** Reads segment by segment. A lost one is a gap in the offsets, which consumers pass over. */
+    CompletionStage<Void> fill(Range range, FetchedRecords records) {
+        for (long next = records.nextOffset(); next < range.end() && !records.isFull(); ) {
+            CursorPosition place =
+                    TopicOffsets.placeOf(range.view(), range.partition(), next).orElseThrow();
+            SegmentMetadata segment = range.partition().segment(place.segment()).orElseThrow();
+            if (segment.state() == SegmentState.SEALED && segment.isLost(range.view())) {
+                next += segment.count().orElseThrow() - place.offset();
+                continue;
+            }
+            long from = next;
+            records.startBatch(from, Brokers.leaderEpoch(segment));
+            return reads.readInto(
+                            range.partition(), place, range.bytesMax() - records.bytes(), records)
+                    .thenCompose(
+                            done ->
+                                    records.nextOffset() > from
+                                            ? fill(range, records)
+                                            : CompletableFuture.completedStage(null));
+        }
+        return CompletableFuture.completedStage(null);
+    }
+
+    private CompletionStage<FetchedRecords> release(Ahead ahead) {
+        return ahead.records().whenComplete((records, failure) -> budget.release(ahead.bytesMax()));
+    }
+}
