@@ -23,7 +23,7 @@ class ClusterHealthForecastTest extends CliAtServer {
                         new Reply.Json(
                                 request instanceof Command.Metrics
                                         ? METRICS.formatted(server.address())
-                                        : "[]"));
+                                        : request instanceof Command.Topics ? "[]" : "{}"));
 
         CliRun run = run("cluster", "health");
 

@@ -25,7 +25,7 @@ class ClusterHealthStallTest extends CliAtServer {
                         new Reply.Json(
                                 request instanceof Command.Metrics
                                         ? METRICS.formatted(server.address())
-                                        : "[]"));
+                                        : request instanceof Command.Topics ? "[]" : "{}"));
 
         CliRun run = run("cluster", "health");
 
@@ -47,7 +47,7 @@ class ClusterHealthStallTest extends CliAtServer {
                                                 .replace(
                                                         "\"stalled\"",
                                                         "\"clock_warning\":\"its clock is 8d behind\",\"other\"")
-                                        : "[]"));
+                                        : request instanceof Command.Topics ? "[]" : "{}"));
 
         assertThat(run("cluster", "health").out())
                 .contains("Healthy: ", "; node 1: its clock is 8d behind.");
