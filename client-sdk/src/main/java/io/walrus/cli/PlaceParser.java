@@ -130,7 +130,7 @@ final class PlaceParser {
                         : state.getJsonObject("sealed_segments", new JsonObject())
                                 .getLong(Integer.toString(named.segment()));
         if (count != null && named.offset() > count) {
-            // The topic offset of such a place would lie in a later segment.
+            // The topic offset of such a place would be in a later segment.
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "%s has no place %s, because segment %d has %s"

@@ -113,6 +113,6 @@ public final class CommandWriter {
     }
 
     private static int excessLength(String topic) {
-        return Math.max(0, topic.length() - TopicName.SHORT_LENGTH_MAX);
+        return Math.max(0, topic.length() - TopicName.LENGTH_MAX);
     }
 }

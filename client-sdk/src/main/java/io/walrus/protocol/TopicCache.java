@@ -20,7 +20,7 @@ final class TopicCache {
      */
     String name(Buffer bytes, int start, int end) {
         int length = end - start;
-        if (length < 1 || length > TopicName.LENGTH_MAX + TopicName.SUFFIX_LENGTH_MAX) {
+        if (length < 1 || length > TopicName.TOPIC_LENGTH_MAX + TopicName.SUFFIX_LENGTH_MAX) {
             return null;
         }
         int hash = 0;

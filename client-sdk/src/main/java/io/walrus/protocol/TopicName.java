@@ -9,13 +9,13 @@ package io.walrus.protocol;
 public final class TopicName {
 
     /** The maximum length of a topic's name without a partition. Each character is one byte. */
-    public static final int LENGTH_MAX = 249;
+    public static final int TOPIC_LENGTH_MAX = 249;
 
     /**
      * The maximum length of a cursor's name. Topic names have the same limit until every node of
      * the cluster supports partitions.
      */
-    public static final int SHORT_LENGTH_MAX = 128;
+    public static final int LENGTH_MAX = 128;
 
     /** The length of {@code @9999}. */
     static final int SUFFIX_LENGTH_MAX = 5;
@@ -60,13 +60,13 @@ public final class TopicName {
             return false;
         }
         int end = legalPrefixLength(name);
-        return isName(name, end, LENGTH_MAX) && (end == name.length() || isSuffix(name, end));
+        return isName(name, end, TOPIC_LENGTH_MAX) && (end == name.length() || isSuffix(name, end));
     }
 
     /** Returns true if the name is valid for a cursor, and false if it is invalid or null. */
     public static boolean isLegalCursor(String name) {
         return name != null
-                && isName(name, name.length(), SHORT_LENGTH_MAX)
+                && isName(name, name.length(), LENGTH_MAX)
                 && legalPrefixLength(name) == name.length();
     }
 

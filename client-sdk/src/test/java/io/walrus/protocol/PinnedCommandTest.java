@@ -18,14 +18,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PinnedCommandTest {
 
     static List<Command.OnTopic> requests() {
-        String topic = "t".repeat(TopicName.LENGTH_MAX) + "@9999";
+        String topic = "t".repeat(TopicName.TOPIC_LENGTH_MAX) + "@9999";
         String group = "g".repeat(GroupCommand.NAME_LENGTH_MAX);
         return List.of(
                 new Command.Get("t"),
                 new Command.Wait("t", 1, 2, 300),
                 new Command.Seek(
                         topic,
-                        "c".repeat(TopicName.SHORT_LENGTH_MAX),
+                        "c".repeat(TopicName.LENGTH_MAX),
                         1,
                         Long.MAX_VALUE,
                         1,
@@ -33,7 +33,7 @@ class PinnedCommandTest {
                 new Command.AppendNumbered(
                         topic, 1, Long.MAX_VALUE, 1L << 61, List.of(latin("a \0b"))),
                 new GroupCommand.Set(
-                        topic, group, 1, Long.MAX_VALUE, 1, "d".repeat(TopicName.LENGTH_MAX)),
+                        topic, group, 1, Long.MAX_VALUE, 1, "d".repeat(TopicName.TOPIC_LENGTH_MAX)),
                 new GroupCommand.GiveBack("t", "g", 0, List.of(new Receipt(1, 2, 3, "why"))));
     }
 

@@ -312,7 +312,7 @@ class RoundTripTest {
                 .withCharRange('a', 'z')
                 .withChars("AZ09._-")
                 .ofMinLength(1)
-                .ofMaxLength(TopicName.SHORT_LENGTH_MAX)
+                .ofMaxLength(TopicName.LENGTH_MAX)
                 .filter(TopicName::isLegal);
     }
 

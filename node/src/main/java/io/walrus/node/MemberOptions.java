@@ -24,7 +24,7 @@ final class MemberOptions {
                 .raftPort(options.raftPort())
                 .advertiseHost(toOthers.host())
                 .advertisePort(toOthers.port())
-                // Others put a port behind it as it is.
+                // Other nodes append a port to it without adding brackets.
                 .clientHost(HostPort.bracketed(toClients.hostOr(options.clientHost())))
                 .clientPort(toClients.portOr(clientPort))
                 .join(options.join())

@@ -37,7 +37,7 @@ class LargestEntryTest {
     /** Above the default, so the command line has to ask for it. */
     private static final int FRAME_BYTES_MAX = 1_200_000;
 
-    private static final String LONGEST_NAME = "n".repeat(TopicName.LENGTH_MAX);
+    private static final String LONGEST_NAME = "n".repeat(TopicName.TOPIC_LENGTH_MAX);
 
     @RegisterExtension
     private static final WalrusExtension WALRUS =

@@ -224,8 +224,8 @@ final class TopicCommands {
     static Transition invalidName(ClusterMetadata state, String name) {
         int lengthMax =
                 state.featureLevel() < FeatureLevel.RECORDS
-                        ? TopicName.SHORT_LENGTH_MAX
-                        : TopicName.LENGTH_MAX;
+                        ? TopicName.LENGTH_MAX
+                        : TopicName.TOPIC_LENGTH_MAX;
         return Commands.refused(
                 state,
                 RefusalCode.INVALID_NAME,

@@ -7,12 +7,12 @@ package io.walrus.metadata;
  */
 public final class TopicName {
     /** The maximum length of a name, in ASCII characters. */
-    public static final int LENGTH_MAX = 249;
+    public static final int TOPIC_LENGTH_MAX = 249;
 
     /**
      * The maximum length of a cursor's name, and of a topic's below {@link FeatureLevel#RECORDS}.
      */
-    public static final int SHORT_LENGTH_MAX = 128;
+    public static final int LENGTH_MAX = 128;
 
     /** The maximum number of partitions of a topic. */
     public static final int PARTITIONS_MAX = 10_000;
@@ -23,7 +23,10 @@ public final class TopicName {
 
     /** Returns whether the name is valid. The length is checked before the characters. */
     public static boolean isValid(String name) {
-        if (name.isEmpty() || name.length() > LENGTH_MAX || name.equals(".") || name.equals("..")) {
+        if (name.isEmpty()
+                || name.length() > TOPIC_LENGTH_MAX
+                || name.equals(".")
+                || name.equals("..")) {
             return false;
         }
         return name.chars().allMatch(TopicName::isAllowed);
@@ -46,12 +49,12 @@ public final class TopicName {
     }
 
     static boolean isValidForCursor(String name) {
-        return name.length() <= SHORT_LENGTH_MAX && isValid(name);
+        return name.length() <= LENGTH_MAX && isValid(name);
     }
 
     /** The feature level that the creation of a topic with this name requires. */
     static int featureLevel(String name) {
-        if (name.length() > SHORT_LENGTH_MAX && isValid(name)) {
+        if (name.length() > LENGTH_MAX && isValid(name)) {
             return FeatureLevel.RECORDS;
         }
         return GroupTopic.isOne(name) ? FeatureLevel.GROUPS : FeatureLevel.FIRST;

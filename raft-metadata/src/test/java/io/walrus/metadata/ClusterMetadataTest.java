@@ -89,9 +89,9 @@ final class ClusterMetadataTest {
         founded();
         refused(new CreateTopic(name, Placement.single(1)), RefusalCode.INVALID_NAME);
         refused(
-                new CreateTopic("x".repeat(TopicName.LENGTH_MAX + 1), Placement.single(1)),
+                new CreateTopic("x".repeat(TopicName.TOPIC_LENGTH_MAX + 1), Placement.single(1)),
                 RefusalCode.INVALID_NAME);
-        applied(new CreateTopic("x".repeat(TopicName.LENGTH_MAX), Placement.single(1)));
+        applied(new CreateTopic("x".repeat(TopicName.TOPIC_LENGTH_MAX), Placement.single(1)));
     }
 
     @Test

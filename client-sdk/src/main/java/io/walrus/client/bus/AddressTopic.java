@@ -34,10 +34,10 @@ final class AddressTopic {
                 topic.append("_-%02x".formatted(octets[i] & 0xff));
             }
         }
-        if (topic.length() > TopicName.LENGTH_MAX) {
+        if (topic.length() > TopicName.TOPIC_LENGTH_MAX) {
             throw new IllegalArgumentException(
                     "an address must have at most %d characters after escaping; got %d: %s"
-                            .formatted(TopicName.LENGTH_MAX, topic.length(), topic));
+                            .formatted(TopicName.TOPIC_LENGTH_MAX, topic.length(), topic));
         }
         return topic.toString();
     }

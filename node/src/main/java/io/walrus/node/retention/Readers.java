@@ -45,8 +45,8 @@ public final class Readers {
 
     /**
      * By name: the named cursors, the shared one once it was used, and the slowest group of each
-     * protocol. Fails if a position cannot be told: then nothing may be removed that somebody might
-     * want.
+     * protocol. Fails if a position is unknown, so that nothing is removed that a reader might
+     * still need.
      */
     CompletionStage<Map<String, CursorPosition>> positions(TopicMetadata topic) {
         var positions = new TreeMap<String, CursorPosition>(topic.namedCursors());

@@ -166,7 +166,7 @@ public final class ClientRequests {
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             "the dead-letter topic must not be the source topic, got " + name));
-        } else if (name.length() <= TopicName.SHORT_LENGTH_MAX
+        } else if (name.length() <= TopicName.LENGTH_MAX
                 || metadata.view().featureLevel() >= FeatureLevel.RECORDS) {
             accepted.run();
         } else {

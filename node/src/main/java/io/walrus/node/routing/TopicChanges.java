@@ -174,7 +174,7 @@ final class TopicChanges {
         if (outcome.isApplied() || isKnown(topic)) {
             return Reply.ok();
         }
-        return topic.length() > TopicName.SHORT_LENGTH_MAX
+        return topic.length() > TopicName.LENGTH_MAX
                 ? Refusals.ofNewFeature(outcome, ifUnknown)
                 : Refusals.of(outcome, ifUnknown);
     }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Copies the entries of one read from where they lie in the log: the first, and as many as fit. */
+/** Copies the entries of one read out of the log: the first, and as many as fit. */
 final class PayloadCollector implements EntryVisitor {
 
     /** Copies a stored entry in the form in which a reader wants it. */

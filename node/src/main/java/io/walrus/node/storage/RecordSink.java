@@ -3,7 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;
 
-/** Receives entries where they lie in the log, for a reader that converts them in one pass. */
+/** Receives entries directly from the log, for a reader that converts them in one pass. */
 @FunctionalInterface
 public interface RecordSink {
 

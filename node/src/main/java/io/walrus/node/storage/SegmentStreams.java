@@ -18,7 +18,7 @@ import java.util.Optional;
 final class SegmentStreams {
 
     /** The longest stream name: its kind, a topic, an id, a partition and a segment number. */
-    static final int NAME_LENGTH_MAX = 2 + TopicName.LENGTH_MAX + 1 + 19 + 5 + 1 + 10;
+    static final int NAME_LENGTH_MAX = 2 + TopicName.TOPIC_LENGTH_MAX + 1 + 19 + 5 + 1 + 10;
 
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
