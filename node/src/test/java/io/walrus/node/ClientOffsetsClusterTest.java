@@ -25,10 +25,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topic offsets and record appends on three nodes, with segments of five entries. */
+@Tag("slow")
 class ClientOffsetsClusterTest {
 
     private static ThreeNodes nodes;

@@ -20,10 +20,12 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP port of a real node with the client port's certificate. */
+@Tag("slow")
 class HttpTlsTest {
 
     @TempDir private Path dir;

@@ -5,12 +5,14 @@ import io.walrus.wal.commit.PublishedEndProof;
 import io.walrus.wal.commit.SyncRequestProof;
 import io.walrus.wal.file.BufferedReadsProof;
 import io.walrus.wal.file.SparseIndexProof;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Every model that Lincheck checks, in one class and so in one process: before its first check
  * there it rewrites the JDK's classes, which takes longer than the check.
  */
+@Tag("slow")
 final class InterleavingsProofTest {
 
     @Test

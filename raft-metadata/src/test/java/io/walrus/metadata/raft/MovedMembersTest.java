@@ -23,12 +23,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Members come back at other addresses, as containers do; a copy of a directory does not get in.
  */
+@Tag("slow")
 final class MovedMembersTest {
     @TempDir Path directory;
     private Members members;

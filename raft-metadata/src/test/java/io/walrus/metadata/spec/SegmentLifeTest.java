@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The promises of the design, checked in every reachable state of a small world. */
+@Tag("slow")
 class SegmentLifeTest extends ProgressRulesTest {
     private static final String MODULE = "SegmentLife";
 
