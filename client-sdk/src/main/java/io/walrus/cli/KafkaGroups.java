@@ -111,8 +111,8 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
                                             shown,
                                             at.partition(),
                                             at.committed(),
-                                            at.end(),
-                                            at.lag()));
+                                            Objects.toString(at.end(), "-"),
+                                            Objects.toString(at.lag(), "-")));
                 });
         return table.text();
     }

@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -55,7 +56,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClientPartitionsTest {
 
     private static NodeFixture node;
+
+    @SuppressWarnings("NullAway") // The node starts before JUnit creates an instance.
     private final ConsumerFixture app = new ConsumerFixture(node);
+
     private final WalrusClient client = app.client;
     private final String topic = app.topic;
 
@@ -96,7 +100,10 @@ class ClientPartitionsTest {
                 .allMatch(
                         entry ->
                                 entry.partition()
-                                        == Partitioner.ofKey(KeyedEntry.keyOf(entry.record()), 5));
+                                        == Partitioner.ofKey(
+                                                Objects.requireNonNull(
+                                                        KeyedEntry.keyOf(entry.record())),
+                                                5));
         entries.stream()
                 .collect(Collectors.groupingBy(Entry::partition))
                 .values()

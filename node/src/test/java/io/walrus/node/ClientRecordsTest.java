@@ -58,7 +58,10 @@ class ClientRecordsTest {
     private static final TopicRecord TOMBSTONE = TopicRecord.of("order-17", null);
 
     private static NodeFixture node;
+
+    @SuppressWarnings("NullAway") // The node starts before JUnit creates an instance.
     private final ConsumerFixture app = new ConsumerFixture(node);
+
     private final WalrusClient client = app.client;
     private final String topic = app.topic;
 

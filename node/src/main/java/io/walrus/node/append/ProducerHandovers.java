@@ -1,5 +1,6 @@
 package io.walrus.node.append;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
@@ -81,7 +82,9 @@ final class ProducerHandovers implements ProducerHandover.Node {
         Admission admission =
                 handover.admit(
                         request.isRecords() && (request.segment() == 0 || request.isForwarded()));
+        // The level of a cluster without replication also decides how its nodes leave.
         if (!handover.usesCheckpoints()
+                && metadata.view().featureLevel() >= FeatureLevel.REPLICAS
                 && admission instanceof Admission.Granted granted
                 && granted.earlier().knows(request.first().producer())
                 && level.admit() instanceof Admission.Later later) {

@@ -182,7 +182,15 @@ final class ProducerTable {
     }
 
     /** Entries that are next are being written from now on. */
-    synchronized Run begin(ProducerSequence first, int count) {
+    Run begin(ProducerSequence first, int count) {
+        return begin(first, count, true);
+    }
+
+    /**
+     * @param keepsBatches whether the producer's last batches are remembered however long they are,
+     *     which only records need
+     */
+    synchronized Run begin(ProducerSequence first, int count, boolean keepsBatches) {
         Line line = lines.computeIfAbsent(first.producer(), producer -> new Line());
         joinLast(line);
         var run = new Run(first.sequence(), count);
@@ -190,7 +198,7 @@ final class ProducerTable {
         line.next = run.end();
         // One run more than a producer needs, because the log may still refuse the last one.
         while (line.next - line.runs.peekFirst().sequence > SEQUENCES_MAX
-                && line.runs.size() > ProducerHistory.RUNS_MIN + 1) {
+                && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
         return run;

@@ -67,7 +67,7 @@ final class WriteBatch {
         ProducerSequence mark = producers.firstOf(append);
         appends.add(append);
         firsts.add(mark);
-        runs.add(mark.isNone() ? null : producers.begin(mark, count));
+        runs.add(mark.isNone() ? null : producers.begin(mark, count, append.request.isRecords()));
         size += count;
         bytes += append.bytes;
     }
