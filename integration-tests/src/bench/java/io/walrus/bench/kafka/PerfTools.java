@@ -43,7 +43,7 @@ final class PerfTools {
     record Consumed(long records, long fetchMillis) {}
 
     private interface Tool {
-        void main(String[] arguments) throws Exception;
+        void run(String[] arguments) throws Exception;
     }
 
     private final KafkaOptions options;
@@ -136,7 +136,7 @@ final class PerfTools {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
         try {
-            tool.main(arguments.toArray(String[]::new));
+            tool.run(arguments.toArray(String[]::new));
         } finally {
             System.setOut(original);
         }
