@@ -2,7 +2,6 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -222,28 +221,22 @@ final class Fetch {
 
     /** Names the current leaders, which saves a redirected consumer a Metadata request. */
     private FetchResponseData withLeaders() {
-        for (PartitionFetch fetch : fetches) {
-            if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
-                    && request.version() >= VERSION_WITH_LEADERS) {
-                var now = new Partitions(services);
-                fetch.partitionIn(now.view())
-                        .ifPresent(
-                                partition ->
-                                        now.leader(partition)
-                                                .ifPresent(
-                                                        leader ->
-                                                                nameLeader(
-                                                                        fetch,
-                                                                        leader,
-                                                                        Brokers.leaderEpoch(
-                                                                                partition))));
+        if (request.version() >= VERSION_WITH_LEADERS) {
+            var redirected = new ArrayList<PartitionFetch>();
+            for (PartitionFetch fetch : fetches) {
+                if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                    redirected.add(fetch);
+                }
             }
+            Partitions.nameLeaders(
+                    services, redirected, PartitionFetch::partitionIn, this::nameLeader);
         }
         return response;
     }
 
-    private void nameLeader(PartitionFetch fetch, Node leader, int epoch) {
-        fetch.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
+    private void nameLeader(PartitionFetch fetch, Partitions.Leader current) {
+        Node leader = current.broker();
+        fetch.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(current.epoch());
         if (response.nodeEndpoints().find(leader.id()) == null) {
             response.nodeEndpoints()
                     .add(

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
@@ -56,13 +58,38 @@ final class Partitions {
         if (clientEpoch > Brokers.leaderEpoch(partition)) {
             throw Errors.UNKNOWN_LEADER_EPOCH.exception();
         }
-        if (leader(partition).filter(leader -> leader.id() == nodeId).isEmpty()) {
+        if (Brokers.leader(brokers, partition).filter(leader -> leader.id() == nodeId).isEmpty()) {
             throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
         }
     }
 
-    Optional<Node> leader(TopicMetadata partition) {
-        return Brokers.leader(brokers, partition);
+    /** The broker that a redirected client should use for a partition. */
+    record Leader(Node broker, int epoch) {}
+
+    /**
+     * Looks up the leaders of the redirected partitions of a reply, all in the latest view. A
+     * partition that has no leader at the moment is skipped.
+     */
+    static <T> void nameLeaders(
+            KafkaServices services,
+            List<T> redirected,
+            BiFunction<T, ClusterMetadata, Optional<TopicMetadata>> partitionOf,
+            BiConsumer<T, Leader> name) {
+        if (redirected.isEmpty()) {
+            return;
+        }
+        var now = new Partitions(services);
+        for (T result : redirected) {
+            partitionOf
+                    .apply(result, now.view)
+                    .flatMap(now::leader)
+                    .ifPresent(leader -> name.accept(result, leader));
+        }
+    }
+
+    private Optional<Leader> leader(TopicMetadata partition) {
+        return Brokers.leader(brokers, partition)
+                .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
     }
 
     /** How far a record's timestamp may be ahead of the time of its append. */

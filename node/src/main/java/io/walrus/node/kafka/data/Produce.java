@@ -5,7 +5,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -19,6 +18,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -215,30 +215,29 @@ final class Produce {
 
     /** Names the current leaders, which saves a redirected producer its backoff. */
     private ProduceResponseData withLeaders() {
-        for (TopicProduceResponse topic : response.responses()) {
-            for (PartitionProduceResponse result : topic.partitionResponses()) {
-                if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
-                        && request.version() >= VERSION_WITH_LEADERS) {
-                    var now = new Partitions(services);
-                    KafkaTopics.partition(now.view(), topic.name(), result.index())
-                            .ifPresent(
-                                    partition ->
-                                            now.leader(partition)
-                                                    .ifPresent(
-                                                            leader ->
-                                                                    nameLeader(
-                                                                            result,
-                                                                            leader,
-                                                                            Brokers.leaderEpoch(
-                                                                                    partition))));
+        if (request.version() >= VERSION_WITH_LEADERS) {
+            var redirected = new ArrayList<Redirect>();
+            for (TopicProduceResponse topic : response.responses()) {
+                for (PartitionProduceResponse result : topic.partitionResponses()) {
+                    if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                        redirected.add(new Redirect(topic.name(), result));
+                    }
                 }
             }
+            Partitions.nameLeaders(services, redirected, Redirect::partitionIn, this::nameLeader);
         }
         return response;
     }
 
-    private void nameLeader(PartitionProduceResponse result, Node leader, int epoch) {
-        result.currentLeader().setLeaderId(leader.id()).setLeaderEpoch(epoch);
+    private record Redirect(String topic, PartitionProduceResponse result) {
+        Optional<TopicMetadata> partitionIn(ClusterMetadata view) {
+            return KafkaTopics.partition(view, topic, result.index());
+        }
+    }
+
+    private void nameLeader(Redirect redirect, Partitions.Leader current) {
+        Node leader = current.broker();
+        redirect.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(current.epoch());
         if (response.nodeEndpoints().find(leader.id()) == null) {
             response.nodeEndpoints()
                     .add(
