@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
 
     /** The topic in which nodes store the commits. TOPICS does not list it. */
-    static final String OFFSETS_TOPIC = "__consumer_offsets";
+    static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
 
     /** The refusals that only mean that there are no Kafka groups to show. */
     private static final Set<ErrorCode> NOT_OFFERED =

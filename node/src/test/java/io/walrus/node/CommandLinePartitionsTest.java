@@ -226,7 +226,7 @@ class CommandLinePartitionsTest {
         int partitions =
                 Stream.concat(
                                 await(WALRUS.client().topics()).stream(),
-                                Stream.of("__consumer_offsets"))
+                                Stream.of("__group.0.kafka-offsets"))
                         .mapToInt(topic -> await(WALRUS.client().partitions(topic)))
                         .sum();
         assertThat(new JsonObject(run("cluster health -o json").out()).getInteger("partitions"))

@@ -152,6 +152,27 @@ class KafkaPortTest {
     }
 
     @Test
+    void nodeThatListensOnEveryAddressAdvertisesAnotherOne() throws IOException {
+        try (NodeFixture open =
+                        NodeFixture.start(
+                                dir,
+                                draft -> {
+                                    draft.clientHost = "0.0.0.0";
+                                    draft.kafkaPort = 0;
+                                });
+                var client = new RawKafkaClient(open.node().kafkaPort())) {
+            var request = new MetadataRequestData().setTopics(List.of());
+
+            String host =
+                    client.call(request, 12, MetadataResponseData.class).brokers().find(1).host();
+
+            assertThat(host).isNotBlank().isNotEqualTo("0.0.0.0");
+            assertThat(open.node().kafkaBootstrapServers())
+                    .isEqualTo(host + ":" + open.node().kafkaPort());
+        }
+    }
+
+    @Test
     void wildcardCannotBeAdvertised() {
         for (String address : List.of("0.0.0.0:9092", "[::]")) {
             assertThatThrownBy(

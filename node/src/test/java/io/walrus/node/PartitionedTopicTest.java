@@ -263,7 +263,7 @@ class PartitionedTopicTest {
     @Test
     void offsetsTopicIsReserved() {
         for (String request : List.of("REGISTER %s", "PARTS %s 2", "PUT %s@1 x", "TRIM %s@0 0")) {
-            assertThat(client.ask(request.formatted("__consumer_offsets")))
+            assertThat(client.ask(request.formatted("__group.0.kafka-offsets")))
                     .startsWith("ERR BAD_TOPIC")
                     .contains("reserved");
         }

@@ -21,7 +21,7 @@ public record GroupTopic(long topicId, String group) {
     /** Parses a topic name, and returns empty if it is not the name of a group's topic. */
     public static Optional<GroupTopic> of(String topic) {
         // Asked for each request.
-        if (!topic.startsWith(PREFIX)) {
+        if (!topic.startsWith(PREFIX) || OffsetsTopic.isOne(topic)) {
             return Optional.empty();
         }
         Matcher name = NAME.matcher(topic);

@@ -88,13 +88,9 @@ public final class CommittedOffsets {
         return Math.floorMod(group.hashCode(), PARTITIONS);
     }
 
-    /**
-     * Returns a partition of the offsets topic, if it exists. A user's topic with that name, from a
-     * release that did not reserve it, has one partition and is left alone.
-     */
+    /** Returns a partition of the offsets topic, if it exists. */
     public static Optional<TopicMetadata> partition(ClusterMetadata view, int index) {
-        return view.topic(new Partition(OffsetsTopic.NAME, index).storedName())
-                .filter(own -> own.partitions() == PARTITIONS);
+        return view.topic(new Partition(OffsetsTopic.NAME, index).storedName());
     }
 
     /** Reports each partition that this node coordinates, now and later, at least once. */

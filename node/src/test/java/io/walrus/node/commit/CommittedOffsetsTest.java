@@ -140,7 +140,8 @@ final class CommittedOffsetsTest {
         node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
 
         assertThat(refusal().code()).isEqualTo(ErrorCode.GONE);
-        assertThat(refusal().message()).contains("walrus topic delete __consumer_offsets --yes");
+        assertThat(refusal().message())
+                .contains("walrus topic delete __group.0.kafka-offsets --yes");
 
         node.delete(OffsetsTopic.NAME);
         node.create(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS);
@@ -170,17 +171,6 @@ final class CommittedOffsetsTest {
 
         assertThat(committed()).isEmpty();
         assertThat(node.offsets.coordinatedHere()).isEmpty();
-    }
-
-    @Test
-    void ordinaryTopicWithTheReservedNameIsLeftAlone() {
-        node.delete(OffsetsTopic.NAME);
-        node.apply(new MetadataCommand.CreateTopic(OffsetsTopic.NAME, Placement.single(1)));
-        node.entriesLeft = 1;
-
-        tickAfter(0);
-
-        assertThat(node.entriesLeft).isOne();
     }
 
     @Test

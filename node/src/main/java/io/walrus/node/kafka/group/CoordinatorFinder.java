@@ -9,7 +9,6 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers FindCoordinator, and creates the offsets topic for the first group. */
 final class CoordinatorFinder {
-
-    private static final Reply NAME_IS_TAKEN =
-            new Reply.Err(
-                    ErrorCode.BAD_REQUEST,
-                    ("Kafka groups need the name %s, but an earlier release created an ordinary topic with it;"
-                                    + " copy the entries that you need, then run 'walrus topic delete %s --yes'")
-                            .formatted(OffsetsTopic.NAME, OffsetsTopic.NAME));
 
     private final KafkaServices services;
     private final FailureLog failedCreations =
@@ -92,9 +84,7 @@ final class CoordinatorFinder {
         if (CommittedOffsets.partition(view, 0).isPresent()) {
             return CompletableFuture.completedStage(Reply.ok());
         }
-        if (view.topic(OffsetsTopic.NAME).isPresent()) {
-            return CompletableFuture.completedStage(logged(NAME_IS_TAKEN));
-        }
+
         var attempt = new CompletableFuture<Reply>();
         synchronized (this) {
             if (creation != null && !creation.isDone()) {

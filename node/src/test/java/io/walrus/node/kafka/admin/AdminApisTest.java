@@ -115,7 +115,7 @@ class AdminApisTest {
         assertFails(create(new NewTopic("a b", 1, (short) 1)), InvalidTopicException.class);
         assertFails(create(new NewTopic("bad@1", 1, (short) 1)), InvalidTopicException.class);
         assertFails(
-                create(new NewTopic("__consumer_offsets", 1, (short) 1)),
+                create(new NewTopic("__group.0.kafka-offsets", 1, (short) 1)),
                 InvalidTopicException.class);
         assertFails(create(new NewTopic("bad", 0, (short) 1)), InvalidPartitionsException.class);
         assertFails(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.node.RawClient;
 import io.walrus.node.kafka.KafkaCluster;
 import io.walrus.node.kafka.RawKafkaClient;
@@ -21,6 +22,7 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -29,6 +31,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,6 +163,38 @@ final class KafkaGroupsTest {
     void transactionalProducerFailsWithTheReason() {
         assertThatThrownBy(CLUSTER.producer("transactional.id", "tx")::initTransactions)
                 .hasStackTraceContaining("Walrus does not support transactions");
+    }
+
+    @Test
+    void shareConsumerFailsWithTheReason() {
+        Map<String, Object> config =
+                Map.of("bootstrap.servers", CLUSTER.bootstrapServers(), "group.id", "queue");
+        create("queue", 1);
+        try (var consumer =
+                new KafkaShareConsumer<>(
+                        config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of("queue"));
+
+            assertThatThrownBy(() -> consumer.poll(PATIENCE))
+                    .hasMessageContaining("does not support the share group protocol");
+        }
+    }
+
+    /** Earlier releases let users create a topic with this name. */
+    @Test
+    void topicWithKafkasNameForOffsetsIsAnOrdinaryTopic() throws Exception {
+        String name = "__consumer_offsets";
+        assertThat(ask(1, "REGISTER " + name)).isEqualTo("OK");
+        admin.alterConsumerGroupOffsets(
+                        "own", Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(1)))
+                .all()
+                .get();
+
+        assertThat(ask(1, "PUT " + name + " mine")).isEqualTo("OK");
+
+        assertThat(ask(1, "GET " + name)).isEqualTo("OK mine");
+        assertThat(ask(1, "TOPICS")).contains(name).doesNotContain(OffsetsTopic.NAME);
+        assertThat(committed("own")).isEqualTo(Map.of(0, 1L));
     }
 
     private static void create(String topic, int partitions) {
