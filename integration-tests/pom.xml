@@ -15,6 +15,8 @@
   <properties>
     <!-- Each test starts processes of its own. -->
     <surefire.forks>2</surefire.forks>
+    <!-- The package "upgrade" takes longest, so it starts first. The short tests of "api" come last. -->
+    <surefire.order>reversealphabetical</surefire.order>
     <surefire.jvm>-Xmx1g -XX:+EnableDynamicAgentLoading</surefire.jvm>
     <maven.install.skip>true</maven.install.skip>
     <maven.source.skip>true</maven.source.skip>

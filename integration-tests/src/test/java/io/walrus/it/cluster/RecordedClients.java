@@ -38,6 +38,9 @@ public final class RecordedClients implements AutoCloseable {
     private static final long PAUSE_NANOS = 2_000_000;
     private static final int FETCHES_AT_ONCE = 100;
 
+    /** A scan reads this far past the count of a sealed segment, where it must find nothing. */
+    private static final int FETCHES_PAST_SEAL = 5;
+
     /** Those of one topic share the steps of its cursor. */
     private static final int LAST_READERS = 10;
 
@@ -246,10 +249,10 @@ public final class RecordedClients implements AutoCloseable {
     private void lookOnce(int client, int node, String topic) throws IOException {
         try (var wire = new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX)) {
             HistoryRecorder.StateCall state = recorder.state(client, node, topic);
-            String json = wire.ask("STATE " + topic);
-            state.sealed(sealedOf(json));
+            Map<Long, Long> sealed = sealedOf(wire.ask("STATE " + topic));
+            state.sealed(sealed);
             HistoryRecorder.ScanCall scan = recorder.scan(client, node, topic);
-            scan.saw(walk(wire, topic));
+            scan.saw(walk(wire, topic, sealed));
         }
     }
 
@@ -263,19 +266,21 @@ public final class RecordedClients implements AutoCloseable {
         return counts;
     }
 
-    private static List<PlacedValue> walk(Wire wire, String topic) throws IOException {
+    private static List<PlacedValue> walk(Wire wire, String topic, Map<Long, Long> sealed)
+            throws IOException {
         var entries = new ArrayList<PlacedValue>();
         for (long segment = 1; ; segment++) {
             long offset = 0;
             boolean isEnd = false;
             while (!isEnd) {
-                for (int i = 0; i < FETCHES_AT_ONCE; i++) {
+                int fetches = batchSize(sealed, segment, offset);
+                for (int i = 0; i < fetches; i++) {
                     wire.send("FETCH " + topic + " " + segment + " " + (offset + i));
                 }
-                for (int i = 0; i < FETCHES_AT_ONCE; i++) {
+                for (int i = 0; i < fetches; i++) {
                     String reply = wire.receive();
                     if (reply.startsWith("ERR NO_SEGMENT")) {
-                        skip(wire, FETCHES_AT_ONCE - i - 1);
+                        skip(wire, fetches - i - 1);
                         return entries;
                     }
                     isEnd |= !reply.startsWith("OK ");
@@ -287,9 +292,17 @@ public final class RecordedClients implements AutoCloseable {
                                 topic + " " + segment + "/" + (offset + i) + ": " + reply);
                     }
                 }
-                offset += FETCHES_AT_ONCE;
+                offset += fetches;
             }
         }
+    }
+
+    /** The sealed count only sizes the batch. The scan continues until a FETCH finds nothing. */
+    private static int batchSize(Map<Long, Long> sealed, long segment, long offset) {
+        Long count = sealed.get(segment);
+        return count == null || count < offset
+                ? FETCHES_AT_ONCE
+                : (int) Math.min(FETCHES_AT_ONCE, count - offset + FETCHES_PAST_SEAL);
     }
 
     private static void skip(Wire wire, int replies) throws IOException {

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,8 +31,7 @@ class DemoJarTest {
         line.writeBytes("x".repeat(3_000_000).getBytes(StandardCharsets.UTF_8));
         Files.write(longLine, line.toByteArray());
 
-        WalrusJar.Result result =
-                WalrusJar.run("demo", text.toString(), binary.toString(), longLine.toString());
+        WalrusJar.Result result = demo(text, binary, longLine);
 
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(result.out())
@@ -50,7 +50,7 @@ class DemoJarTest {
     void aShortFileIsEnough() throws IOException {
         Path text = Files.writeString(dir.resolve("short.txt"), "a line\n".repeat(100));
 
-        WalrusJar.Result result = WalrusJar.run("demo", text.toString());
+        WalrusJar.Result result = demo(text);
 
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(result.err()).contains("SIGKILL").doesNotContain("Exception");
@@ -74,5 +74,12 @@ class DemoJarTest {
                 .contains("nothing")
                 .doesNotContain("Exception")
                 .doesNotContain("\tat ");
+    }
+
+    private static WalrusJar.Result demo(Path... files) {
+        String[] args =
+                Stream.concat(Stream.of("demo"), Stream.of(files).map(Path::toString))
+                        .toArray(String[]::new);
+        return WalrusJar.run(new byte[0], WalrusJar.childJvmEnvironment(), args);
     }
 }

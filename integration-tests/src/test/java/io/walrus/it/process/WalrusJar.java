@@ -47,12 +47,23 @@ public final class WalrusJar {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx256m");
-        command.add(System.getProperty("walrus.compiler", "-XX:TieredStopAtLevel=1"));
+        command.add(compilerOption());
         command.addAll(options);
         command.add("-jar");
         command.add(jar.toString());
         command.addAll(args);
         return Collections.unmodifiableList(command);
+    }
+
+    private static String compilerOption() {
+        return System.getProperty("walrus.compiler", "-XX:TieredStopAtLevel=1");
+    }
+
+    /** Returns an environment that passes our JVM options on to the JVMs that a command starts. */
+    static Map<String, String> childJvmEnvironment() {
+        var options = new StringBuilder(compilerOption());
+        ClassArchive.options(path()).forEach(option -> options.append(" \"" + option + '"'));
+        return Map.of("JDK_JAVA_OPTIONS", options.toString());
     }
 
     /** What a finished command left: its exit code and its two streams. */

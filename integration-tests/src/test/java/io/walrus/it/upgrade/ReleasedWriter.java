@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  */
 final class ReleasedWriter implements AutoCloseable {
 
-    private static final long PAUSE_NANOS = 20_000_000;
+    private static final long PAUSE_NANOS = 40_000_000;
 
     private final HistoryRecorder recorder;
     private final int client;

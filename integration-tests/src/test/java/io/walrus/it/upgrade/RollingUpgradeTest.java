@@ -63,8 +63,11 @@ class RollingUpgradeTest {
     /** Longer than any restart: an append whose outcome only the killed node knows waits for it. */
     private static final int ONCE_MILLIS = 120_000;
 
-    /** A heavier load with three replicas and such small segments saturates two cores. */
-    private static final long PAUSE_NANOS = 30_000_000;
+    /**
+     * Twice this load, with three replicas and such small segments, saturates two cores. Restarts
+     * then take longer, which leaves even more entries to read back at the end.
+     */
+    private static final long PAUSE_NANOS = 60_000_000;
 
     private static final int KEYS = 20;
     private static final int STOPPED = 143;
