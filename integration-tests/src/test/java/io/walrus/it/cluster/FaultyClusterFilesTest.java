@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who looks into a failed test finds more than its message. */
+@Tag("slow")
 class FaultyClusterFilesTest {
 
     @TempDir private Path dir;
 
     @Test
-    @Tag("slow")
     void failedTestKeepsLogsAndThreadDumps() throws IOException {
         try (FaultyCluster cluster = FaultyCluster.start(1, dir, Map.of())) {
             cluster.pause(1);

@@ -8,6 +8,7 @@ import io.walrus.it.history.Operation.WorkStep;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ class DeletionAndRetentionTest {
     private final HistoryRecorder recorder = new HistoryRecorder();
 
     @Test
+    @Tag("slow")
     void aCorrectLogRaisesNoAlarm() {
         for (long seed = 1; seed <= 1_000; seed++) {
             assertThat(HistoryChecker.check(DeletingLog.run(seed, Bug.NONE)))
@@ -41,6 +43,7 @@ class DeletionAndRetentionTest {
         "RETENTION_SPLITS_SEGMENT, OFFSET_LEFT_OUT",
         "RETENTION_LEAVES_HOLE, LOST"
     })
+    @Tag("slow")
     void aBugIsFoundByManySeeds(Bug bug, Defect defect) {
         LongStream finders =
                 LongStream.rangeClosed(1, 500)

@@ -9,11 +9,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The checker against histories made from seeds: silent on good ones, right about bad ones. */
+@Tag("slow")
 class SeededHistoryTest {
     private static final int GOOD_HISTORIES = 2_000;
     private static final int SPOILED_TRIES = 500;

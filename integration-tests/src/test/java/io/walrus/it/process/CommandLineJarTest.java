@@ -70,6 +70,7 @@ class CommandLineJarTest {
     }
 
     @Test
+    @Tag("slow")
     void linesMayEndAsWindowsWritesThem() {
         walrus("register", "windows");
         WalrusJar.Result put = walrus("one\r\ntwo\r\n".getBytes(UTF_8), "put", "windows", "-");
@@ -94,6 +95,7 @@ class CommandLineJarTest {
     }
 
     @Test
+    @Tag("slow")
     void stateMetricsAndFetchPrintWhatTheServerSaid() throws IOException {
         walrus("register", "seen");
         walrus("put", "seen", "x");
@@ -125,6 +127,7 @@ class CommandLineJarTest {
     }
 
     @Test
+    @Tag("slow")
     void aLoadOnARealNodeKeepsWhatItWasPromised() {
         WalrusJar.Result bench =
                 walrus("bench", "put", "load", "--count", "3000", "--in-flight", "20", "--verify");

@@ -14,10 +14,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topics leave a real node as files and come back from them, each entry once. */
+@Tag("slow")
 class MovingDataTest {
 
     private static final int COUNT = 2_500;

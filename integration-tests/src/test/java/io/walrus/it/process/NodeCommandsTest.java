@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code walrus node drain} and {@code leave}, {@code topic roll}, against two processes. */
+@Tag("slow")
 class NodeCommandsTest {
 
     private static final Map<String, String> PATIENT = Map.of("WALRUS_RPC_TIMEOUT_MS", "9000");
@@ -23,7 +24,6 @@ class NodeCommandsTest {
     }
 
     @Test
-    @Tag("slow")
     void aNodeIsDrainedAndLeavesAndItsProcessEnds() {
         try (var one = NodeUnderTest.start(dir.resolve("one"), PATIENT);
                 var two =

@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class NodeJarTest {
     }
 
     @Test
+    @Tag("slow")
     void aPortInUseIsOneClearLine() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(taken.getLocalPort());
@@ -72,6 +74,7 @@ class NodeJarTest {
     }
 
     @Test
+    @Tag("slow")
     void unknownFlagsAndBadNumbersAreOneClearLine() {
         WalrusJar.Result flag = startOn(dir, "--clientport", "1");
         assertThat(flag.exitCode()).isEqualTo(2);

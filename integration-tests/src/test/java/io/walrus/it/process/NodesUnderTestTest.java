@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who looks into a failed test of plain processes finds more than its message. */
+@Tag("slow")
 class NodesUnderTestTest {
 
     @TempDir private Path dir;

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>To record {@code envelopes.jsonl.gz}, run {@link #main} with the release's jar, and export the
  * topic {@code envelopes} with that jar.
  */
+@Tag("slow")
 class ReleasedExportTest {
 
     private static final String FILE = "envelopes.jsonl.gz";

@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Configuration files, flags and environments of released nodes mean what they meant. */
+@Tag("slow")
 class ReleasedNodeOptionsTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -19,10 +19,12 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a node hears that is started again after it was taken out of its cluster. */
+@Tag("slow")
 final class RemovedMemberTest {
     @TempDir Path directory;
     private Members members;
