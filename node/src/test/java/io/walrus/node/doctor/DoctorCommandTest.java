@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class DoctorCommandTest {
@@ -40,20 +42,23 @@ class DoctorCommandTest {
         }
     }
 
-    @Test
-    void usedPortIsAProblem() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"client", "kafka"})
+    void usedPortIsAProblem(String purpose) throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int exitCode =
                     doctor(
                             "--data-dir",
                             directory.toString(),
-                            "--client-port",
+                            "--client-port=0",
+                            "--" + purpose + "-port",
                             Integer.toString(taken.getLocalPort()));
 
             assertThat(exitCode).isEqualTo(1);
             assertThat(text())
                     .containsPattern(
-                            "(?m)^hurts +ports +client port .*choose another --client-port")
+                            "(?m)^hurts +ports +%1$s port .*choose another --%1$s-port"
+                                    .formatted(purpose))
                     .containsPattern("[1-9] serious problems? found\\.");
         }
     }

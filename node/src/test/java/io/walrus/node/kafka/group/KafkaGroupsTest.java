@@ -99,6 +99,29 @@ final class KafkaGroupsTest {
     }
 
     @Test
+    void groupReadsAndCommitsEveryPartitionOfAWideTopic() throws Exception {
+        int partitions = 200;
+        create("wide", partitions);
+        var producer = CLUSTER.producer("linger.ms", 60_000);
+        for (int partition = 0; partition < partitions; partition++) {
+            var unused = producer.send(new ProducerRecord<>("wide", partition, null, "a"));
+        }
+        producer.flush();
+        var consumer = subscribe("wide", "classic");
+        var read = new ArrayList<Integer>();
+
+        pollUntil(
+                () -> read.size() >= partitions,
+                () ->
+                        consumer.poll(Duration.ofMillis(20))
+                                .forEach(record -> read.add(record.partition())));
+        consumer.commitSync();
+
+        assertThat(read).hasSize(partitions).doesNotHaveDuplicates();
+        assertThat(committed("wide").values()).hasSize(partitions).containsOnly(1L);
+    }
+
+    @Test
     void deletingATopicRemovesItsOffsets() throws Exception {
         create("again", 1);
         admin.alterConsumerGroupOffsets(
@@ -175,7 +198,12 @@ final class KafkaGroupsTest {
                         config, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of("queue"));
 
-            assertThatThrownBy(() -> consumer.poll(PATIENCE))
+            // The client does not interrupt a poll when its background thread fails.
+            assertThatThrownBy(
+                            () ->
+                                    pollUntil(
+                                            () -> false,
+                                            () -> consumer.poll(Duration.ofMillis(20))))
                     .hasMessageContaining("does not support the share group protocol");
         }
     }
