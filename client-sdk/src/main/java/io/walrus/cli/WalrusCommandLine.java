@@ -75,6 +75,15 @@ public final class WalrusCommandLine {
         if (only == null) {
             return create(streams, moreSubcommands.get()).execute(arguments);
         }
+        return runOnly(streams, arguments, only);
+    }
+
+    /**
+     * Runs the given command, which the arguments must name, without building any other command.
+     *
+     * @return the exit code
+     */
+    public static int runOnly(CliStreams streams, String[] arguments, Object only) {
         WalrusCommand root = new WalrusCommand(streams);
         CommandLine commandLine = new CommandLine(root).addSubcommand(only);
         return complete(commandLine, root, streams).execute(arguments);

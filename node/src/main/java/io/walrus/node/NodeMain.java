@@ -24,6 +24,13 @@ public final class NodeMain {
             System.exit(done.getAsInt());
         }
         LoggingBackend.toStandardError();
+        if (args.length > 0 && args[0].equals("node")) {
+            // Building the other commands would take a sixth of the node's startup time.
+            Object node =
+                    NodeCommands.node(
+                            environment, streams, System.out, System.err, StartFailure::explain);
+            System.exit(WalrusCommandLine.runOnly(streams, args, node));
+        }
         System.exit(
                 WalrusCommandLine.run(
                         streams,

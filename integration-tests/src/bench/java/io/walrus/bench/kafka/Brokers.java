@@ -23,6 +23,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.commons.io.FileUtils;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -87,13 +89,43 @@ final class Brokers implements AutoCloseable {
         this.admin = Admin.create(eagerClient());
     }
 
+    /**
+     * Runs a node until the launcher has created the class archive, as it does for every new jar.
+     */
+    static void createClassArchive(KafkaOptions options) throws IOException, InterruptedException {
+        try (Brokers brokers = new Brokers(Kind.WALRUS, 1, false, options)) {
+            FileUtils.deleteDirectory(brokers.cacheDir().toFile());
+            brokers.start(true);
+            long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
+            while (!brokers.hasClassArchive()) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new IOException(
+                            "the launcher created no class archive in " + brokers.cacheDir());
+                }
+                Thread.sleep(200);
+            }
+        }
+    }
+
+    private Path cacheDir() {
+        return options.dir.resolve("cache").toAbsolutePath();
+    }
+
+    private boolean hasClassArchive() throws IOException {
+        try (Stream<Path> files = Files.list(cacheDir().resolve("walrus"))) {
+            return files.anyMatch(file -> file.toString().endsWith("-node.jsa"));
+        }
+    }
+
     /** Starts all nodes at once, and waits until they have formed a cluster. */
-    void start() throws IOException, InterruptedException {
+    void start(boolean usesClassArchive) throws IOException, InterruptedException {
         String clusterId = Uuid.randomUuid().toString();
         for (int node = 0; node < nodes; node++) {
             Path data = Files.createDirectory(dir.resolve("node" + node));
             ProcessBuilder command =
                     kind == Kind.WALRUS ? walrus(node, data) : kafka(node, data, clusterId);
+            command.environment()
+                    .put("XDG_CACHE_HOME", usesClassArchive ? cacheDir().toString() : "/dev/null");
             processes.add(
                     command.redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log(node).toFile()))

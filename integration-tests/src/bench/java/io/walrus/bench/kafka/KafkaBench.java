@@ -93,6 +93,9 @@ public final class KafkaBench {
     /** Returns false if a run failed. The results until then are kept. */
     private boolean measureAll() {
         try {
+            if (options.systems.contains(Brokers.Kind.WALRUS)) {
+                Brokers.createClassArchive(options);
+            }
             for (int nodes : List.of(1, 3)) {
                 measureWarmServers(nodes, false);
                 measureWarmServers(nodes, true);
@@ -127,7 +130,7 @@ public final class KafkaBench {
             for (Brokers.Kind system : options.systems) {
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
-                brokers.start();
+                brokers.start(true);
                 warmUp(brokers, workloads);
             }
             for (int round = 0; round < options.rounds; round++) {
@@ -176,11 +179,14 @@ public final class KafkaBench {
             Measure measure = workload.isDurable() ? Measure.DURABLE : Measure.PRODUCE;
             report(brokers, measure, workload, rate, cpuNote(brokers, cpuBefore, records));
         }
-        if (isSelected(Measure.CONSUME, workload) || isSelected(Measure.MEMORY_BUSY, workload)) {
+        if (isSelected(Measure.CONSUME, workload)
+                || isSelected(Measure.MEMORY_BUSY, workload)
+                || isSelected(Measure.MEMORY_ANONYMOUS, workload)) {
             consume(brokers, topic, workload, records + workload.partitions(), isMeasured);
         }
         if (isMeasured) {
             reportMemory(brokers, Measure.MEMORY_BUSY, workload);
+            report(brokers, Measure.MEMORY_ANONYMOUS, workload, brokers.memoryMib("RssAnon"), "");
         }
         brokers.deleteTopic(topic);
     }
@@ -223,13 +229,31 @@ public final class KafkaBench {
         }
     }
 
+    private void measureFirstStart(Workload workload) throws Exception {
+        try (Brokers brokers =
+                new Brokers(Brokers.Kind.WALRUS, workload.nodes(), workload.isDurable(), options)) {
+            long start = System.nanoTime();
+            brokers.start(false);
+            brokers.createTopic(workload.partitions());
+            report(brokers, Measure.FIRST_START, workload, secondsSince(start) * 1000, "");
+        }
+    }
+
     private void measureNewServers(Brokers.Kind system, Workload workload) throws Exception {
+        if (system == Brokers.Kind.WALRUS && isSelected(Measure.FIRST_START, workload)) {
+            measureFirstStart(workload);
+        }
         try (Brokers brokers =
                 new Brokers(system, workload.nodes(), workload.isDurable(), options)) {
             long start = System.nanoTime();
-            brokers.start();
+            brokers.start(true);
             String topic = brokers.createTopic(workload.partitions());
-            report(brokers, Measure.START, workload, secondsSince(start) * 1000, "");
+            double millis = secondsSince(start) * 1000;
+            report(brokers, Measure.START, workload, millis, "");
+            if (system == Brokers.Kind.KAFKA) {
+                // Kafka's start script keeps nothing between starts.
+                report(brokers, Measure.FIRST_START, workload, millis, "");
+            }
             reportMemory(brokers, Measure.MEMORY_IDLE, workload);
             if (isSelected(Measure.DISK, workload)) {
                 long before = brokers.diskBytes();

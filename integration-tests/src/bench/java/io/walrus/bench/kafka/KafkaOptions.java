@@ -17,7 +17,7 @@ final class KafkaOptions {
               --only SYSTEM         run only walrus or only kafka
               --rounds N            interleaved rounds (3)
               --seconds S           approximate duration of each run (2)
-              --warmup S            load on each system before its first round (25)
+              --warmup S            load on each system before its first round (60)
               --record-bytes N      approximate size of a record (1024)
               --mib-max N           maximum payload that one run writes (768)
               --producer "K=V ..."  more producer properties
@@ -35,7 +35,7 @@ final class KafkaOptions {
     List<Brokers.Kind> systems = List.of(Brokers.Kind.values());
     int rounds = 3;
     double seconds = 2;
-    double warmupSeconds = 25;
+    double warmupSeconds = 60;
     int recordBytes = 1024;
     int mibMax = 768;
     List<String> producerProperties = List.of();

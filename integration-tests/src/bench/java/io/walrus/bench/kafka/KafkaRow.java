@@ -16,8 +16,10 @@ record KafkaRow(Measure measure, Workload workload) {
         PRODUCE("produce-%3$s-n%1$d-p%2$d", "records/s", 1),
         CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
         START("start-n%d", "ms", 0.5),
+        FIRST_START("first-start-n%d", "ms", Double.NaN),
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
         MEMORY_BUSY("memory-busy-n%d", "MiB per node", 0.5),
+        MEMORY_ANONYMOUS("memory-anonymous-n%d", "MiB per node", Double.NaN),
         DISK("disk-%3$s", "% of the payload", Double.NaN);
 
         private final String nameFormat;
@@ -35,7 +37,7 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean needsNewServers() {
-            return this == START || this == MEMORY_IDLE || this == DISK;
+            return this == START || this == FIRST_START || this == MEMORY_IDLE || this == DISK;
         }
     }
 
@@ -54,7 +56,13 @@ record KafkaRow(Measure measure, Workload workload) {
                 }
             }
         }
-        for (Measure measure : List.of(Measure.START, Measure.MEMORY_IDLE, Measure.MEMORY_BUSY)) {
+        for (Measure measure :
+                List.of(
+                        Measure.START,
+                        Measure.FIRST_START,
+                        Measure.MEMORY_IDLE,
+                        Measure.MEMORY_BUSY,
+                        Measure.MEMORY_ANONYMOUS)) {
             for (int nodes : List.of(1, 3)) {
                 int partitions = measure.needsNewServers() ? 1 : 12;
                 rows.add(

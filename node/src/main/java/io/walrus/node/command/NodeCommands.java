@@ -25,13 +25,23 @@ public final class NodeCommands {
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
         return new Object[] {
-            NodeCommand.withSubcommands(environment, out, err, explanation)
-                    .addSubcommand(new NodeRecoverCommand(streams, out, err)),
+            node(environment, streams, out, err, explanation),
             new DevCommand(environment, streams, err),
             new WalCommand(out, err),
             new TokenCommand(out, err),
             new DoctorCommand(out, err, System::nanoTime),
             new DemoCommand(out, err, streams.errIsTerminal())
         };
+    }
+
+    /** The {@code node} command alone, with its subcommands. */
+    public static Object node(
+            Map<String, String> environment,
+            CliStreams streams,
+            PrintStream out,
+            PrintStream err,
+            BiFunction<Throwable, NodeOptions, String> explanation) {
+        return NodeCommand.withSubcommands(environment, out, err, explanation)
+                .addSubcommand(new NodeRecoverCommand(streams, out, err));
     }
 }

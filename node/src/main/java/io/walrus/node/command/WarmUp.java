@@ -10,10 +10,10 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.commons.io.FileUtils;
@@ -109,7 +109,7 @@ final class WarmUp {
     }
 
     private int onScratchNode(int roundsMax) throws IOException {
-        NewToken token = NewToken.of("warm-up", List.of("*"), List.of("*"), List.of("*"));
+        NewToken token = ScratchNodes.newToken();
         Vertx vertx = newVertx.get();
         try {
             WalrusNode scratch = WalrusNode.create(vertx, scratchOptions(token)).start().await();
@@ -146,15 +146,14 @@ final class WarmUp {
     }
 
     private NodeOptions scratchOptions(NewToken token) throws IOException {
-        Path tokens = Files.createDirectory(dir).resolve("tokens.json");
-        Files.writeString(tokens, "{\"tokens\": [" + token.entry() + "]}");
+        Consumer<NodeOptions.Draft> secured =
+                ScratchNodes.securedBy(token, Files.createDirectory(dir));
         return NodeOptions.DEFAULTS.with(
                 draft -> {
+                    secured.accept(draft);
                     draft.dataDir = dir.toString();
                     draft.clientPort = 0;
                     draft.raftPort = 0;
-                    draft.clusterSecret = token.token();
-                    draft.tokensFile = tokens.toString();
                     draft.fsync = real.fsync();
                     draft.storage = real.storage();
                     draft.reads = real.reads();
@@ -169,7 +168,7 @@ final class WarmUp {
                 && (isCompiling || rounds < ROUNDS_MIN)) {
             long compiledBefore = compilerMillis();
             long began = System.nanoTime();
-            requests.round();
+            requests.round(WarmUpRequests.REPEATS);
             rounds++;
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
             isCompiling =

@@ -38,7 +38,7 @@ final class WarmUpRequests {
     }
 
     /** Fails if the node refuses anything. */
-    void round() throws IOException {
+    void round(int repeats) throws IOException {
         try (var producer = new Connection();
                 var consumer = new Connection()) {
             producer.call(List.of(new Command.Auth(token), new Command.Register(TOPIC)));
@@ -46,7 +46,7 @@ final class WarmUpRequests {
             var put = new Command.Put(TOPIC, PAYLOAD);
             long end = 0;
             for (int turn = 0;
-                    turn < REPEATS && (turn % BURST_EVERY > 0 || isWanted.getAsBoolean());
+                    turn < repeats && (turn % BURST_EVERY > 0 || isWanted.getAsBoolean());
                     turn++) {
                 consumer.send(
                         List.of(

@@ -214,19 +214,22 @@ final class KafkaConnection implements FrameReader.Owner {
     /** Sends all replies that are ready in order, with one socket write. */
     private void sendReady() {
         List<ByteBuffer> out = new ArrayList<>();
+        List<Runnable> releases = new ArrayList<>();
         String closeReason = null;
         Result result;
         while (!started.isEmpty() && (result = started.element().result) != null) {
             inFlightBytes -= started.remove().length;
             if (isOpen && closeReason == null) {
                 out.addAll(result.reply());
+                releases.add(result.release());
                 closeReason = result.closeReason();
             } else {
                 replyMemory.release(ReplyEncoder.lengthOf(result.reply()));
+                result.release().run();
             }
         }
         if (!out.isEmpty()) {
-            send(out);
+            send(out, releases);
         }
         if (closeReason != null) {
             shared.log().closed(clientName, closeReason);
@@ -236,7 +239,7 @@ final class KafkaConnection implements FrameReader.Owner {
         }
     }
 
-    private void send(List<ByteBuffer> out) {
+    private void send(List<ByteBuffer> out, List<Runnable> releases) {
         long bytes = ReplyEncoder.lengthOf(out);
         if (unsentBytes == 0) {
             drainedNanos = shared.clock().nanoTime();
@@ -245,6 +248,7 @@ final class KafkaConnection implements FrameReader.Owner {
         socket.send(
                 out,
                 () -> {
+                    releases.forEach(Runnable::run);
                     unsentBytes -= bytes;
                     replyMemory.release(bytes);
                     hasFinishedFrame = true;

@@ -1,6 +1,8 @@
 package io.walrus.node.kafka;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -51,11 +53,7 @@ final class KafkaSocket {
 
     /** Sends the buffers, and then runs {@code ended}, even if the connection has failed. */
     void send(List<ByteBuffer> buffers, Runnable ended) {
-        // Netty would merge wrapped heap buffers on the heap before it copies them to direct
-        // memory.
-        ByteBuf out = netty.alloc().ioBuffer(Math.toIntExact(ReplyEncoder.lengthOf(buffers)));
-        buffers.forEach(buffer -> out.writeBytes(buffer.duplicate()));
-        netty.writeAndFlush(out)
+        netty.writeAndFlush(inDirectMemory(buffers))
                 .addListener(
                         sent -> {
                             if (sent.cause() != null) {
@@ -64,6 +62,29 @@ final class KafkaSocket {
                             }
                             ended.run();
                         });
+    }
+
+    /**
+     * Refers to the direct buffers and copies the others. Netty would merge heap buffers on the
+     * heap before it copies them to direct memory.
+     */
+    private ByteBuf inDirectMemory(List<ByteBuffer> buffers) {
+        if (buffers.stream().noneMatch(ByteBuffer::isDirect)) {
+            return copyOf(buffers);
+        }
+        CompositeByteBuf out = netty.alloc().compositeDirectBuffer(Integer.MAX_VALUE);
+        for (ByteBuffer buffer : buffers) {
+            out.addComponent(
+                    true,
+                    buffer.isDirect() ? Unpooled.wrappedBuffer(buffer) : copyOf(List.of(buffer)));
+        }
+        return out;
+    }
+
+    private ByteBuf copyOf(List<ByteBuffer> buffers) {
+        ByteBuf out = netty.alloc().ioBuffer(Math.toIntExact(ReplyEncoder.lengthOf(buffers)));
+        buffers.forEach(buffer -> out.writeBytes(buffer.duplicate()));
+        return out;
     }
 
     /** How many bytes of the oldest unfinished write the operating system has taken. */

@@ -43,8 +43,13 @@ final class RequestRunner {
      *
      * @param reply the frame to send, which may be empty
      * @param closeReason why the connection is closed afterwards, or null if it stays open
+     * @param release must run once the frame has been sent or dropped
      */
-    record Result(List<ByteBuffer> reply, @Nullable String closeReason) {
+    record Result(List<ByteBuffer> reply, @Nullable String closeReason, Runnable release) {
+        Result(List<ByteBuffer> reply, @Nullable String closeReason) {
+            this(reply, closeReason, () -> {});
+        }
+
         static Result close(String reason) {
             return new Result(List.of(), reason);
         }
@@ -215,7 +220,10 @@ final class RequestRunner {
                 return errorOf(request, failure);
             }
             if (reply instanceof KafkaReply.Message message) {
-                return send(request, message.message(), null);
+                return new Result(
+                        ReplyEncoder.encode(request.context(), message.message()),
+                        null,
+                        message.release());
             }
             if (reply instanceof KafkaReply.Serialized serialized) {
                 return new Result(ReplyEncoder.encode(request.context(), serialized.body()), null);

@@ -77,9 +77,8 @@ final class EntryHeader {
     }
 
     /** The index of the plain payload, which for a record is its value. */
-    static int payloadStart(long offset, ByteBuffer stored) {
-        int start = stored.position() + length(offset, stored);
-        return isRecord(stored) ? RecordFormat.valueStart(stored, start) : start;
+    static int payloadStart(ByteBuffer stored, int headerEnd) {
+        return isRecord(stored) ? RecordFormat.valueStart(stored, headerEnd) : headerEnd;
     }
 
     static ProducerSequence markOf(Entry stored) {

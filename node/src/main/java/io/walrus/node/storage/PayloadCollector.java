@@ -12,10 +12,12 @@ import java.util.OptionalLong;
 /** Copies the entries of one read out of the log: the first, and as many as fit. */
 final class PayloadCollector implements EntryVisitor {
 
-    /** Copies a stored entry in the form in which a reader wants it. */
+    /**
+     * Copies a stored entry, whose header ends at {@code body}, in the form that a reader wants.
+     */
     @FunctionalInterface
     interface Form {
-        Buffer copy(long offset, long timestampMillis, ByteBuffer stored);
+        Buffer copy(long offset, long timestampMillis, ByteBuffer stored, int body);
     }
 
     private final int entriesMax;
@@ -33,13 +35,13 @@ final class PayloadCollector implements EntryVisitor {
         this.form = form;
     }
 
-    static Buffer plain(long offset, long timestampMillis, ByteBuffer stored) {
-        int start = EntryHeader.payloadStart(offset, stored);
+    static Buffer plain(long offset, long timestampMillis, ByteBuffer stored, int body) {
+        int start = EntryHeader.payloadStart(stored, body);
         return append(Buffer.buffer(stored.limit() - start), stored, start);
     }
 
-    static Buffer timed(long offset, long timestampMillis, ByteBuffer stored) {
-        int start = EntryHeader.payloadStart(offset, stored);
+    static Buffer timed(long offset, long timestampMillis, ByteBuffer stored, int body) {
+        int start = EntryHeader.payloadStart(stored, body);
         return append(
                 Buffer.buffer(Long.BYTES + stored.limit() - start).appendLong(timestampMillis),
                 stored,
@@ -48,7 +50,7 @@ final class PayloadCollector implements EntryVisitor {
 
     /** The form of {@link StoredRecord}, for a segment whose first entry has that topic offset. */
     static Form records(OptionalLong baseOffset) {
-        return (offset, timestampMillis, stored) -> {
+        return (offset, timestampMillis, stored, body) -> {
             Buffer entry =
                     Buffer.buffer(StoredRecord.PREFIX_BYTES + stored.remaining())
                             .appendLong(timestampMillis)
@@ -59,7 +61,7 @@ final class PayloadCollector implements EntryVisitor {
             if (!EntryHeader.isRecord(stored)) {
                 entry.appendByte((byte) 0);
             }
-            return append(entry, stored, stored.position() + EntryHeader.length(offset, stored));
+            return append(entry, stored, body);
         };
     }
 
@@ -69,11 +71,12 @@ final class PayloadCollector implements EntryVisitor {
 
     @Override
     public boolean visit(long offset, long timestampMillis, ByteBuffer stored) {
-        bytes += stored.remaining() - EntryHeader.length(offset, stored);
+        int body = stored.position() + EntryHeader.length(offset, stored);
+        bytes += stored.limit() - body;
         if (bytes > bytesMax && !payloads.isEmpty()) {
             return false;
         }
-        payloads.add(form.copy(offset, timestampMillis, stored));
+        payloads.add(form.copy(offset, timestampMillis, stored, body));
         return payloads.size() < entriesMax;
     }
 

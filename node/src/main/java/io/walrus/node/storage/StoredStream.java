@@ -30,7 +30,10 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment) {
         ByteBuffer bytes = stored.slice();
         if (segment.isPresent()) {
             return EntryHeader.isOn(bytes)
-                    ? bytes.position(EntryHeader.payloadStart(0, bytes)).slice()
+                    ? bytes.position(
+                                    EntryHeader.payloadStart(
+                                            bytes, bytes.position() + EntryHeader.length(0, bytes)))
+                            .slice()
                     : stored;
         }
         return CursorLog.isPlace(bytes)

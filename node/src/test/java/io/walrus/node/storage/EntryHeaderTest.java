@@ -38,16 +38,33 @@ class EntryHeaderTest {
         assertThat(EntryHeader.markOf(0, golden)).isEqualTo(first.plus(4));
         assertThat(EntryHeader.markOf(0, golden.duplicate().order(ByteOrder.LITTLE_ENDIAN)))
                 .isEqualTo(first.plus(4));
-        assertThat(PayloadCollector.plain(0, 0, golden)).isEqualTo(VALUE);
+        assertThat(collect(PayloadCollector::plain, 0, 0, golden)).isEqualTo(VALUE);
         assertThat(
                         StoredRecord.decode(
-                                PayloadCollector.records(OptionalLong.of(10)).copy(2, 99, golden)))
+                                collect(
+                                        PayloadCollector.records(OptionalLong.of(10)),
+                                        2,
+                                        99,
+                                        golden)))
                 .isEqualTo(new StoredRecord(99, 12, isRecord ? RECORD : TopicRecord.of(VALUE)));
     }
 
     @Test
     void anUnknownKindIsReportedInsteadOfReturned() {
-        assertThatThrownBy(() -> PayloadCollector.plain(8, 0, ByteBuffer.wrap(new byte[] {4, 1})))
+        assertThatThrownBy(
+                        () ->
+                                collect(
+                                        PayloadCollector::plain,
+                                        8,
+                                        0,
+                                        ByteBuffer.wrap(new byte[] {4, 1})))
                 .hasMessageContaining("at offset 8, found kind 4");
+    }
+
+    private static Buffer collect(
+            PayloadCollector.Form form, long offset, long millis, ByteBuffer stored) {
+        var collector = new PayloadCollector(1, 1, form);
+        collector.visit(offset, millis, stored);
+        return collector.payloads().get(0);
     }
 }

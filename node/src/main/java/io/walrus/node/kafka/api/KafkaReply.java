@@ -16,7 +16,7 @@ public sealed interface KafkaReply {
 
     /** Sends a message. The records in it are not copied, and must not change afterwards. */
     static KafkaReply of(ApiMessage message) {
-        return new Message(message);
+        return new Message(message, () -> {});
     }
 
     /** Sends a serialized body, without its length and header. The buffers are not copied. */
@@ -29,8 +29,12 @@ public sealed interface KafkaReply {
         return new Close(reason);
     }
 
-    /** See {@link #of}. */
-    record Message(ApiMessage message) implements KafkaReply {}
+    /**
+     * See {@link #of}.
+     *
+     * @param release runs once the connection no longer reads the records
+     */
+    record Message(ApiMessage message, Runnable release) implements KafkaReply {}
 
     /** See {@link #serialized}. */
     record Serialized(List<ByteBuffer> body) implements KafkaReply {}

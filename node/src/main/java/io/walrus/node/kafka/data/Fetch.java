@@ -151,7 +151,9 @@ final class Fetch {
         all.thenRun(this::replyOrWait)
                 .exceptionally(
                         failure -> {
-                            reply.completeExceptionally(failure);
+                            if (reply.completeExceptionally(failure)) {
+                                releaseRecords();
+                            }
                             end();
                             return null;
                         });
@@ -167,9 +169,9 @@ final class Fetch {
                 || (replyBytes > 0 && spareBytes() <= 0)
                 || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
             fetches.forEach(PartitionFetch::finish);
-            reply.complete(KafkaReply.of(withLeaders()));
-            end();
             fetches.forEach(PartitionFetch::readAhead);
+            reply.complete(new KafkaReply.Message(withLeaders(), this::releaseRecords));
+            end();
             return;
         }
         budget.release(reservedBytes - replyBytes);
@@ -211,6 +213,10 @@ final class Fetch {
             cancelTimer.run();
             request.eventLoop().runOnContext(turn -> round());
         }
+    }
+
+    private void releaseRecords() {
+        fetches.forEach(PartitionFetch::release);
     }
 
     private void end() {

@@ -39,12 +39,19 @@ final class FetchReads {
     private final RecordReads reads;
     private final MemoryBudget budget;
     private final Scheduler scheduler;
+    private final FetchBuffers buffers;
     private final Map<Start, Ahead> prepared = new ConcurrentHashMap<>();
 
     FetchReads(KafkaServices services) {
         this.reads = services.plane().recordReads();
         this.budget = services.memory().budget(NodeMemory.Use.READ_AHEAD);
         this.scheduler = services.scheduler();
+        this.buffers =
+                new FetchBuffers(services.memory().budget(NodeMemory.Use.REPLIES).limitBytes() / 2);
+    }
+
+    FetchedRecords emptyAt(long topicOffset) {
+        return new FetchedRecords(buffers, topicOffset);
     }
 
     CompletionStage<Long> endOf(ClusterMetadata view, TopicMetadata partition) {
@@ -62,10 +69,13 @@ final class FetchReads {
         }
         return release(ahead)
                 .thenApply(
-                        found ->
-                                found.bytes() > 0 && found.bytes() <= range.bytesMax()
-                                        ? found
-                                        : records);
+                        found -> {
+                            if (found.bytes() > 0 && found.bytes() <= range.bytesMax()) {
+                                return found;
+                            }
+                            found.release();
+                            return records;
+                        });
     }
 
     /** Starts to read from an offset, unless that would take the memory of the node's groups. */
@@ -79,7 +89,7 @@ final class FetchReads {
             return;
         }
         budget.reserve(ahead.bytesMax());
-        var records = new FetchedRecords(topicOffset);
+        FetchedRecords records = emptyAt(topicOffset);
         records.limit(range.bytesMax(), false, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
         CompletableFuture.completedStage(records)
@@ -92,7 +102,7 @@ final class FetchReads {
     private void discard(Start start) {
         Ahead unclaimed = prepared.remove(start);
         if (unclaimed != null) {
-            var unused = release(unclaimed);
+            var unused = release(unclaimed).thenAccept(FetchedRecords::release);
         }
     }
 

@@ -16,7 +16,10 @@ import org.apache.kafka.common.utils.ByteUtils;
  */
 final class FetchedRecords implements RecordSink {
 
-    private ByteBuffer out = ByteBuffer.allocate(0);
+    private static final ByteBuffer NONE = ByteBuffer.allocate(0);
+
+    private final FetchBuffers buffers;
+    private ByteBuffer out = NONE;
     private long nextOffset;
     private long endOffset;
     private int bytesMax;
@@ -34,7 +37,8 @@ final class FetchedRecords implements RecordSink {
 
     private int at;
 
-    FetchedRecords(long fetchOffset) {
+    FetchedRecords(FetchBuffers buffers, long fetchOffset) {
+        this.buffers = buffers;
         nextOffset = fetchOffset;
     }
 
@@ -73,6 +77,12 @@ final class FetchedRecords implements RecordSink {
     MemoryRecords build() {
         endBatch();
         return MemoryRecords.readableRecords(out.slice(0, out.position()));
+    }
+
+    /** Gives up the memory, after which the result of {@link #build} must not be read. */
+    void release() {
+        buffers.giveBack(out);
+        out = NONE;
     }
 
     @Override
@@ -139,7 +149,11 @@ final class FetchedRecords implements RecordSink {
                             + needed
                             + (endOffset - nextOffset) * (recordBytes + recordBytes / 8 + 4);
             int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
-            out = ByteBuffer.allocate(Math.max(out.position() + needed, roomy)).put(out.flip());
+            ByteBuffer full = out;
+            out =
+                    buffers.take(Math.max(full.position() + needed, roomy))
+                            .put(full.slice(0, full.position()));
+            buffers.giveBack(full);
         }
         if (batchCount == 0) {
             batchStart = out.position();

@@ -35,7 +35,7 @@ final class PartitionFetch {
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
-        this.records = new FetchedRecords(wanted.fetchOffset());
+        this.records = reads.emptyAt(wanted.fetchOffset());
         result.setPartitionIndex(wanted.partition()).setHighWatermark(-1);
     }
 
@@ -142,5 +142,10 @@ final class PartitionFetch {
         if (range != null && records.isFull() && records.bytes() > 0) {
             reads.readAhead(range, records.nextOffset());
         }
+    }
+
+    /** Gives up the records once the reply has been sent or abandoned. */
+    void release() {
+        records.release();
     }
 }

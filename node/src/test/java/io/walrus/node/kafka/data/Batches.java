@@ -56,7 +56,7 @@ final class Batches {
 
     /** The log shows its entries in little-endian buffers. */
     static MemoryRecords fetch(ProducedBatch batch, int bytesMax) {
-        var fetched = new FetchedRecords(40);
+        var fetched = new FetchedRecords(new FetchBuffers(FetchBuffers.POOLED_BYTES), 40);
         fetched.limit(bytesMax, true, Long.MAX_VALUE / 1_000_000);
         fetched.startBatch(40, 3);
         for (ByteBuffer record : batch.records()) {
