@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.walrus.node.browser.Chromium;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console page in a real browser, if there is one: what a person would read. */
+@Tag("slow")
 class ConsolePageTest {
 
     @TempDir private Path dir;

@@ -19,10 +19,12 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Limits of the HTTP port for too many and too slow connections, with and without TLS. */
+@Tag("slow")
 class HttpLimitsTest {
 
     private static final int READ_MILLIS_MAX = 60_000;

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What was acknowledged is there when a node is lost, disk included. */
+@Tag("slow")
 final class ReplicasTest {
 
     private static final String TOPIC = "orders";
@@ -49,7 +50,6 @@ final class ReplicasTest {
     }
 
     @Test
-    @Tag("slow")
     void nodeWithANewDiskGetsAllSegmentsBackAndTheOthersMayBeLostThen() {
         try (ThreeNodes three = start(draft -> {})) {
             WalrusClient client = three.node(1).client();
