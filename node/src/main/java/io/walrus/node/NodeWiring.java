@@ -414,7 +414,7 @@ final class NodeWiring {
         membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
         membership.left().onSuccess(left::tryComplete);
         return deploy(
-                        new RoutingVerticle(plane.maintenance(), metadata, routing),
+                        new RoutingVerticle(plane.maintenance(), metadata, routing, scheduler),
                         ThreadingModel.EVENT_LOOP)
                 .mapEmpty();
     }

@@ -16,7 +16,11 @@ import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.task.Ticker;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The work of a node that no request triggers: it follows the metadata, retries what waits or has
@@ -57,6 +61,12 @@ public final class Maintenance {
     private final Requests requests;
     private volatile boolean isStarted;
 
+    /** The work that runs every {@link RoutingOptions#leaseSyncMillis} while it is pending. */
+    private final List<Ticker> ticks = new ArrayList<>();
+
+    /** The work that runs every {@link RoutingOptions#monitorMillis} while it is pending. */
+    private final List<Ticker> monitors = new ArrayList<>();
+
     Maintenance(
             MetadataService metadata,
             PeerLinks peers,
@@ -70,6 +80,44 @@ public final class Maintenance {
         this.segments = segments;
         this.copies = copies;
         this.requests = requests;
+
+        ticks.add(always(requests.longPolls()::lookAgain));
+
+        ticks.add(always(requests.handlers().longTakes()::lookAgain));
+
+        ticks.add(always(requests.groups()::tick));
+
+        ticks.add(always(requests.committedOffsets()::tick));
+
+        ticks.add(always(requests.cursors()::settle));
+
+        ticks.add(always(segments.rollover()::retry));
+
+        ticks.add(always(segments.retention()::tick));
+
+        ticks.add(always(copies.monitor()::tick));
+
+        ticks.add(always(copies.unreplicated()::proceed));
+
+        ticks.add(always(segments.transfer()::proceed));
+
+        ticks.add(always(requests.appends()::flush));
+
+        ticks.add(always(requests.handlers()::retry));
+
+        ticks.add(always(requests.appends()::expire));
+
+        ticks.add(always(stalls::tick));
+
+        monitors.add(always(this::checkAll));
+    }
+
+    private static Ticker always(Runnable work) {
+        return new Ticker(
+                () -> {
+                    work.run();
+                    return true;
+                });
     }
 
     /** Starts to follow the metadata; call it when store and metadata are open. */
@@ -108,25 +156,20 @@ public final class Maintenance {
         requests.recordReads().wake(change);
     }
 
-    /**
-     * Runs at each lease renewal: retries waiting and failed work, and refuses requests whose time
-     * is up.
-     */
+    /** Starts the timers, each of which runs only while its part has pending work. */
+    public void startTimers(Scheduler scheduler, RoutingOptions options) {
+        ticks.forEach(ticker -> ticker.start(scheduler, options.leaseSyncMillis()));
+        monitors.forEach(ticker -> ticker.start(scheduler, options.monitorMillis()));
+    }
+
+    /** Retries waiting and failed work now, and refuses requests whose time is up. */
     public void tick() {
-        requests.longPolls().lookAgain();
-        requests.handlers().longTakes().lookAgain();
-        requests.groups().tick();
-        requests.committedOffsets().tick();
-        requests.cursors().settle();
-        segments.rollover().retry();
-        segments.retention().tick();
-        copies.monitor().tick();
-        copies.unreplicated().proceed();
-        segments.transfer().proceed();
-        requests.appends().flush();
-        requests.handlers().retry();
-        requests.appends().expire();
-        stalls.tick();
+        ticks.forEach(Ticker::tick);
+    }
+
+    /** Runs the slow checks now. */
+    public void monitor() {
+        monitors.forEach(Ticker::tick);
     }
 
     /**
@@ -134,7 +177,7 @@ public final class Maintenance {
      * replicas, removes the data of deleted topics, and disconnects nodes that have left the
      * cluster.
      */
-    public void monitor() {
+    private void checkAll() {
         ClusterMetadata view = metadata.view();
         peers.keepOnly(view.nodes().values());
         if (!isStarted) {
@@ -159,6 +202,8 @@ public final class Maintenance {
 
     /** Ends the work that this node does for other replicas. */
     public void stop() {
+        ticks.forEach(Ticker::stop);
+        monitors.forEach(Ticker::stop);
         copies.replication().stop();
     }
 }

@@ -3,9 +3,10 @@ package io.walrus.node.routing;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.walrus.metadata.MetadataService;
+import io.walrus.node.task.Scheduler;
 
 /**
- * Runs the timers of {@link Maintenance} on one event loop: the lease sync and the monitor.
+ * Starts and stops {@link Maintenance}: its timers, and its subscription to the metadata.
  *
  * <p>Deploy one instance, after storage and metadata are open.
  */
@@ -14,10 +15,15 @@ public final class RoutingVerticle extends VerticleBase {
     private final Maintenance maintenance;
     private final MetadataService metadata;
     private final RoutingOptions options;
+    private final Scheduler scheduler;
     private MetadataService.Subscription subscription;
 
     public RoutingVerticle(
-            Maintenance maintenance, MetadataService metadata, RoutingOptions options) {
+            Maintenance maintenance,
+            MetadataService metadata,
+            RoutingOptions options,
+            Scheduler scheduler) {
+        this.scheduler = scheduler;
         this.maintenance = maintenance;
         this.metadata = metadata;
         this.options = options;
@@ -27,8 +33,7 @@ public final class RoutingVerticle extends VerticleBase {
     public Future<?> start() {
         subscription = metadata.onChange(maintenance::onChange);
         maintenance.start();
-        vertx.setPeriodic(options.leaseSyncMillis(), tick -> maintenance.tick());
-        vertx.setPeriodic(options.monitorMillis(), tick -> maintenance.monitor());
+        maintenance.startTimers(scheduler, options);
         return Future.succeededFuture();
     }
 
