@@ -131,9 +131,7 @@ final class Node {
                 Consensus.HEARTBEAT_MILLIS,
                 () -> {
                     member.sendHeartbeat();
-                    if (plane != null) {
-                        plane.maintenance().tick();
-                    } else if (member.live().contains(id())) {
+                    if (plane == null && member.live().contains(id())) {
                         startRouting();
                     }
                 });
@@ -162,7 +160,7 @@ final class Node {
         Maintenance maintenance = plane.maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();
-        process.every(MONITOR_MILLIS, maintenance::monitor);
+        maintenance.startTimers(process, options);
         cluster.time.note("node " + id() + " serves as " + member.holder);
     }
 
