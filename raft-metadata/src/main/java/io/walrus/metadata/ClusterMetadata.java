@@ -299,7 +299,8 @@ public record ClusterMetadata(
     }
 
     public Optional<SegmentMetadata> segment(SegmentId id) {
-        return topic(id.topic()).flatMap(topic -> topic.segment(id.number()));
+        TopicMetadata topic = topics.get(id.topic());
+        return topic == null ? Optional.empty() : topic.segment(id.number());
     }
 
     /** The next state of the cluster, and the outcome of the command that produced it. */

@@ -101,6 +101,9 @@ final class Commands {
         if (command instanceof MetadataCommand.SealWithSize sized) {
             return SegmentCommands.recordSize(apply(state, sized.seal()), sized);
         }
+        if (command instanceof UseSegment use) {
+            return SegmentCommands.use(state, use);
+        }
         if (command instanceof PartitionCommand onPartitions) {
             return PartitionCommands.apply(state, onPartitions);
         }

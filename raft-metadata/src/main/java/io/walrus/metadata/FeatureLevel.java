@@ -24,8 +24,8 @@ import java.util.concurrent.CompletionStage;
  * sealed blocks neither retention nor the removal of its leader.</td></tr>
  * <tr><td>6</td><td>Records, partitions, long names, topic settings, start offsets, Kafka
  * addresses, and deduplication across segments.</td></tr>
- * <tr><td>7</td><td>Commands, peer requests and files that cover many topics at once, and topics
- * without an open segment.</td></tr>
+ * <tr><td>7</td><td>Commands, peer requests and files that cover many topics at once, and
+ * {@linkplain SegmentMetadata#isUnused() unused} segments.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -51,9 +51,9 @@ public final class FeatureLevel {
     public static final int RECORDS = 6;
 
     /**
-     * Batches that cover many topics, and idle topics without an open segment. A cluster that has
-     * used {@link #REPLICAS} moves to this level when topics are created and it then has at least
-     * {@value #MANY_TOPICS}, provided that every member supports the level.
+     * Batches that cover many topics, and unused segments. A cluster that has used {@link
+     * #REPLICAS} moves to this level when topics are created and it then has at least {@value
+     * #MANY_TOPICS}, provided that every member supports the level.
      */
     public static final int BATCHES = 7;
 

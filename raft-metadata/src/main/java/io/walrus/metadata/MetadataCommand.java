@@ -193,7 +193,7 @@ public sealed interface MetadataCommand {
 
     /**
      * Takes the open segment away from an unresponsive leader. The segment's epoch increases, and
-     * no node may append to it afterwards.
+     * no node may append to it afterwards. An unused segment moves to {@code next} instead.
      *
      * @param segment the open segment
      * @param epoch the segment's epoch
@@ -561,6 +561,9 @@ public sealed interface MetadataCommand {
             return FeatureLevel.RECORDS;
         }
     }
+
+    /** A command that requires {@link FeatureLevel#BATCHES}. */
+    sealed interface OfBatches extends MetadataCommand permits UseSegment {}
 
     /**
      * The leader and the replicas of a new segment.

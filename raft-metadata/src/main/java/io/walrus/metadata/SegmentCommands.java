@@ -114,6 +114,9 @@ final class SegmentCommands {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
         }
+        if (segment.isUnused() && command.next().isPresent()) {
+            return move(state, topic, segment, command.next().get());
+        }
         Optional<Transition> misplaced =
                 command.next()
                         .flatMap(
@@ -129,6 +132,41 @@ final class SegmentCommands {
                         command.next()
                                 .map(placement -> opened(state, sealing, placement))
                                 .orElse(sealing)));
+    }
+
+    /**
+     * An unused segment has nothing to seal, so it is placed again under a new epoch. A {@link
+     * UseSegment} of the former leader is refused from then on, so that leader never writes it.
+     */
+    private static Transition move(
+            ClusterMetadata state, TopicMetadata topic, SegmentMetadata unused, Placement next) {
+        Optional<Transition> misplaced = checkNext(state, topic, unused, next);
+        if (misplaced.isPresent()) {
+            return misplaced.get();
+        }
+        SegmentMetadata moved =
+                open(state, unused.number(), unused.baseOffset(), unused.epoch() + 1, next)
+                        .withUnused(true);
+        return Commands.changed(state.withTopic(replaced(topic, moved, topic.cursor())));
+    }
+
+    static Transition use(ClusterMetadata state, UseSegment command) {
+        TopicMetadata topic = state.topics().get(command.segment().topic());
+        SegmentMetadata segment = state.segment(command.segment()).orElse(null);
+        if (segment == null) {
+            return missing(state, command.segment(), topic);
+        }
+        if (segment.epoch() != command.epoch()) {
+            return staleEpoch(state, command.epoch(), segment);
+        }
+        if (segment.state() != SegmentState.OPEN) {
+            return Commands.refused(
+                    state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
+        }
+        return segment.isUnused()
+                ? Commands.changed(
+                        state.withTopic(replaced(topic, segment.withUnused(false), topic.cursor())))
+                : Commands.unchanged(state);
     }
 
     static Transition completeSeal(ClusterMetadata state, CompleteSeal command) {

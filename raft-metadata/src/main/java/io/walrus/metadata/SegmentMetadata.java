@@ -25,6 +25,8 @@ import java.util.stream.IntStream;
  *     the entries
  * @param size the size recorded with the seal; empty before the seal, or if the cluster or the
  *     sealing node could not record it
+ * @param isUnused whether the segment is open and no store has anything of it; such a segment is
+ *     moved to another leader instead of being sealed, until {@link UseSegment} is applied
  */
 public record SegmentMetadata(
         int number,
@@ -37,9 +39,13 @@ public record SegmentMetadata(
         List<Integer> replicas,
         OptionalLong count,
         List<String> stores,
-        Optional<SegmentSize> size) {
+        Optional<SegmentSize> size,
+        boolean isUnused) {
 
     public SegmentMetadata {
+        if (isUnused && state != SegmentState.OPEN) {
+            throw new IllegalArgumentException("only an open segment can be unused, got " + state);
+        }
         Objects.requireNonNull(size, "size");
         Objects.requireNonNull(baseOffset, "baseOffset");
         Objects.requireNonNull(leaderStore, "leaderStore");
@@ -56,6 +62,34 @@ public record SegmentMetadata(
                             + " with "
                             + count);
         }
+    }
+
+    /** Creates a segment that may have entries. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores,
+            Optional<SegmentSize> size) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                false);
     }
 
     /** Creates a segment without a recorded size. */
@@ -149,7 +183,11 @@ public record SegmentMetadata(
 
     /** Returns whether the given store of the given node is a replica. */
     public boolean isAt(int nodeId, String storeId) {
-        return storeOf(nodeId).filter(storeId::equals).isPresent();
+        if (!isReplicated()) {
+            return nodeId == leaderNode && leaderStore.equals(storeId);
+        }
+        int at = replicas.indexOf(nodeId);
+        return at >= 0 && stores.get(at).equals(storeId);
     }
 
     /**
@@ -162,7 +200,8 @@ public record SegmentMetadata(
     }
 
     private boolean isHeldBy(int nodeId, ClusterMetadata view) {
-        return view.node(nodeId).filter(node -> isAt(nodeId, node.storeId())).isPresent();
+        NodeMetadata node = view.nodes().get(nodeId);
+        return node != null && isAt(nodeId, node.storeId());
     }
 
     /** Returns whether the store that wrote the segment has permanently left the cluster. */
@@ -177,8 +216,11 @@ public record SegmentMetadata(
      * not lost; it is sealed with the entries that the other replicas hold.
      */
     public boolean isLost(ClusterMetadata view) {
+        if (hasNoEntries() || (state != SegmentState.SEALED && isHeldBy(leaderNode, view))) {
+            return false;
+        }
         List<Integer> holders = holders(view);
-        if (isSealedEmpty() || isWholeAt(holders)) {
+        if (isWholeAt(holders)) {
             return false;
         }
         return holders.isEmpty()
@@ -213,18 +255,44 @@ public record SegmentMetadata(
         return count.isPresent() && count.getAsLong() == 0;
     }
 
+    private boolean hasNoEntries() {
+        return isUnused || isSealedEmpty();
+    }
+
     /** Returns whether the segment may have entries that only the given store holds. */
     public boolean isOnlyAt(int nodeId, String storeId) {
         return isAt(nodeId, storeId)
-                && !isSealedEmpty()
+                && !hasNoEntries()
                 && replicas.stream().allMatch(replica -> replica == nodeId);
     }
 
     /** Returns whether the given store may hold acknowledged entries that no other member has. */
     boolean isOnlyAt(int nodeId, String storeId, ClusterMetadata view) {
         return isAt(nodeId, storeId)
-                && !isSealedEmpty()
+                && !hasNoEntries()
                 && !isWholeAt(holders(view).stream().filter(holder -> holder != nodeId).toList());
+    }
+
+    /**
+     * Refusals quote this text, and they are part of the state that nodes compare. It therefore
+     * names the fields that earlier releases lack only where they are set.
+     */
+    @Override
+    public String toString() {
+        return "SegmentMetadata[number=%s, baseOffset=%s, state=%s, epoch=%s, leaderNode=%s, leaderStore=%s, leaderBoot=%s, replicas=%s, count=%s, stores=%s%s%s]"
+                .formatted(
+                        number,
+                        baseOffset,
+                        state,
+                        epoch,
+                        leaderNode,
+                        leaderStore,
+                        leaderBoot,
+                        replicas,
+                        count,
+                        stores,
+                        size.isPresent() ? ", size=" + size : "",
+                        isUnused ? ", isUnused=true" : "");
     }
 
     SegmentMetadata sealing(long newEpoch) {
@@ -297,7 +365,24 @@ public record SegmentMetadata(
                 replicas,
                 count,
                 stores,
-                size);
+                size,
+                isUnused);
+    }
+
+    SegmentMetadata withUnused(boolean unused) {
+        return new SegmentMetadata(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                unused);
     }
 
     SegmentMetadata withSize(SegmentSize measured) {

@@ -191,6 +191,7 @@ public final class MetadataCodec {
 
     private static void completeSegment(ObjectNode fields) {
         withList(fields, "stores");
+        fields.putIfAbsent("isUnused", fields.booleanNode(false));
         if (!fields.has("size")) {
             fields.putNull("size");
         }

@@ -13,6 +13,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.metadata.TrimPoint;
+import io.walrus.metadata.UseSegment;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -65,6 +66,7 @@ final class TypeNames {
                 value = PartitionCommand.CheckpointProducers.class,
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
+        @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier")
     })
     interface OfCommands {}
@@ -95,7 +97,8 @@ final class TypeNames {
     /** A segment with one replica and no recorded size is written as the first release wrote it. */
     record OfSegments(
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stores,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(
