@@ -60,6 +60,8 @@ public final class Rollover {
     /** Segments whose seal may still be applied, and whose topic's cursor is frozen for that. */
     private final Set<StoredSegment> frozen = ConcurrentHashMap.newKeySet();
 
+    private final RolloverQueue queue = new RolloverQueue(led -> start(led.segment()));
+
     public Rollover(
             LeaseHolder self,
             MetadataService metadata,
@@ -107,6 +109,11 @@ public final class Rollover {
                             }
                         });
         return mine;
+    }
+
+    /** Queues a rollover that no client is waiting for. */
+    public void startInBackground(StoredSegment segment) {
+        toSeal(segment).ifPresent(ours -> queue.add(new Leadership(segment, ours.epoch())));
     }
 
     private Stalls.Work track(StoredSegment segment) {

@@ -62,6 +62,8 @@ public final class SegmentStore {
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
     private final Map<StoredTopic, CursorLog> cursors = new ConcurrentHashMap<>();
 
+    private final WriterHistory history = new WriterHistory();
+    private volatile SegmentDemand demand = SegmentDemand.NONE;
     private volatile Consumer<StoredTopic> whenAcked = topic -> {};
     private volatile Consumer<StoredSegment> whenDamaged = segment -> {};
     private volatile Function<StoredSegment, OptionalLong> agreedCount =
@@ -300,6 +302,29 @@ public final class SegmentStore {
                 clock,
                 () -> whenFull.accept(segment),
                 () -> whenAcked.accept(segment.topic()));
+    }
+
+    /** Sets who opens writers on demand. */
+    public void onDemand(SegmentDemand node) {
+        demand = node;
+    }
+
+    /**
+     * Has the segment's writer opened, unless that has already happened. An append or a move of the
+     * shared cursor must wait for this.
+     */
+    public CompletionStage<Void> ensureWritable(StoredSegment segment) {
+        return wasOpened(segment) ? CompletableFuture.completedStage(null) : demand.open(segment);
+    }
+
+    /** Whether this process has opened the segment's writer, which may have stopped since. */
+    public boolean wasOpened(StoredSegment segment) {
+        return history.wasOpened(segment);
+    }
+
+    /** Whether appends or other requests are waiting for the topic on this node. */
+    public boolean isAwaited(String topic) {
+        return demand.isAwaited(topic);
     }
 
     /** Whether the segment is open for writing on this node. */
