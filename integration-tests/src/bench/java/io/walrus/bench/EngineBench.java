@@ -5,6 +5,7 @@ import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.bench.servers.ServersBench;
+import io.walrus.bench.topics.TopicsBench;
 import io.walrus.bench.wire.WireBench;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -40,6 +41,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("kafka")) {
             System.exit(KafkaBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("topics")) {
+            System.exit(TopicsBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {

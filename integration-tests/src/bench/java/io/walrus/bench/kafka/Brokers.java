@@ -2,13 +2,9 @@ package io.walrus.bench.kafka;
 
 import static java.util.stream.Collectors.joining;
 
-import io.walrus.bench.engine.KafkaBrokerMain;
 import io.walrus.bench.wire.Peers;
 import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
 import org.apache.kafka.clients.admin.Admin;
@@ -49,25 +43,6 @@ final class Brokers implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
-    /** The JVM options of Kafka's start script, apart from the heap size. */
-    private static final List<String> KAFKA_JVM =
-            List.of(
-                    "-XX:+UseG1GC",
-                    "-XX:MaxGCPauseMillis=20",
-                    "-XX:InitiatingHeapOccupancyPercent=35",
-                    "-XX:+ExplicitGCInvokesConcurrent",
-                    "-XX:MaxInlineLevel=15");
-
-    private static final List<String> KAFKA_SETTINGS =
-            List.of(
-                    // Kafka's defaults. The longer timeouts of the other suites would delay its
-                    // start.
-                    "controller.quorum.election.timeout.ms=1000",
-                    "controller.quorum.fetch.timeout.ms=2000",
-                    // Neither delay is measured, but both would make the suite take longer.
-                    "group.initial.rebalance.delay.ms=0",
-                    "log.segment.delete.delay.ms=0");
-
     final Kind kind;
     private final KafkaOptions options;
     private final int nodes;
@@ -85,7 +60,7 @@ final class Brokers implements AutoCloseable {
         this.nodes = nodes;
         this.isDurable = isDurable;
         this.dir = Files.createTempDirectory(options.dir, kind.label()).toAbsolutePath();
-        this.ports = freePortPairs(nodes);
+        this.ports = Peers.freePortPairs(nodes);
         this.admin = Admin.create(eagerClient());
     }
 
@@ -123,7 +98,10 @@ final class Brokers implements AutoCloseable {
         for (int node = 0; node < nodes; node++) {
             Path data = Files.createDirectory(dir.resolve("node" + node));
             ProcessBuilder command =
-                    kind == Kind.WALRUS ? walrus(node, data) : kafka(node, data, clusterId);
+                    kind == Kind.WALRUS
+                            ? walrus(node, data)
+                            : KafkaCommand.of(
+                                    node, ports, data, clusterId, List.of("-Xmx" + options.heap));
             command.environment()
                     .put("XDG_CACHE_HOME", usesClassArchive ? cacheDir().toString() : "/dev/null");
             processes.add(
@@ -183,33 +161,6 @@ final class Brokers implements AutoCloseable {
         builder.environment()
                 .put("JDK_JAVA_OPTIONS", "-Xmx" + options.heap + " " + options.walrusJvm);
         return builder;
-    }
-
-    private ProcessBuilder kafka(int node, Path data, String clusterId) {
-        String voters =
-                IntStream.range(0, nodes)
-                        .mapToObj(i -> (i + 1) + "@127.0.0.1:" + (ports[i] + 1))
-                        .collect(joining(","));
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx" + options.heap,
-                                "-Dlogback.configurationFile=bench-logback.xml"));
-        command.addAll(KAFKA_JVM);
-        KAFKA_SETTINGS.forEach(
-                setting -> command.add("-D" + KafkaBrokerMain.SETTING_PREFIX + setting));
-        command.addAll(
-                List.of(
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        KafkaBrokerMain.class.getName(),
-                        data.toString(),
-                        Integer.toString(ports[node]),
-                        Integer.toString(node + 1),
-                        clusterId,
-                        voters));
-        return new ProcessBuilder(command);
     }
 
     String addresses() {
@@ -308,29 +259,6 @@ final class Brokers implements AutoCloseable {
 
     private Path log(int node) {
         return options.results.resolve(kind.label() + "-node" + (node + 1) + ".log");
-    }
-
-    /** Each node listens for Kafka clients on one of these ports, and for Raft on the next. */
-    private static int[] freePortPairs(int count) throws IOException {
-        List<ServerSocket> held = new ArrayList<>();
-        int[] ports = new int[count];
-        int found = 0;
-        // Stay below the ephemeral range, where a client's own connection could take the port.
-        for (int port = ThreadLocalRandom.current().nextInt(10_000, 20_000);
-                found < count;
-                port += 2) {
-            try {
-                held.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
-                held.add(new ServerSocket(port + 1, 1, InetAddress.getLoopbackAddress()));
-                ports[found++] = port;
-            } catch (BindException inUse) {
-                // Try the next pair.
-            }
-        }
-        for (ServerSocket socket : held) {
-            socket.close();
-        }
-        return ports;
     }
 
     @Override

@@ -3,14 +3,12 @@ package io.walrus.bench.servers;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.bench.wire.Peers;
 import io.walrus.bench.wire.Server;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Starts one server of each kind, on loopback. */
 final class Servers {
@@ -21,19 +19,27 @@ final class Servers {
     /** Starts a server that writes below the directory. */
     @FunctionalInterface
     interface Start {
-        /** @param row says whether an acknowledged entry is on the disk */
+        /**
+         * @param row says whether an acknowledged entry is on the disk
+         */
         LogServer start(Path dir, ServerRow row, Sizes sizes) throws Exception;
     }
 
     /** A node with the defaults; with a flight recording, if one is named. */
-    static LogServer walrus(Path dir, ServerRow row, Sizes sizes, Path recording) throws IOException {
-        Map<String, String> environment = recording == null
-                ? Map.of()
-                : Map.of("JAVA_TOOL_OPTIONS", "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename=" + recording);
+    static LogServer walrus(Path dir, ServerRow row, Sizes sizes, Path recording)
+            throws IOException {
+        Map<String, String> environment =
+                recording == null
+                        ? Map.of()
+                        : Map.of(
+                                "JAVA_TOOL_OPTIONS",
+                                "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
+                                        + recording);
         if (recording != null) {
             Files.createDirectories(recording.getParent());
         }
-        Server node = Server.node(dir, environment, "--fsync", row.isDurable() ? "each" : "none");
+        Server node =
+                Server.launchedNode(dir, environment, "--fsync", row.isDurable() ? "each" : "none");
         return new LogServer() {
             @Override
             public LogConnection connect() throws IOException {
@@ -60,33 +66,59 @@ final class Servers {
         };
     }
 
-    /** Redis with its append-only file, which is never rewritten meanwhile, and without snapshots. */
+    /**
+     * Redis with its append-only file, which is never rewritten meanwhile, and without snapshots.
+     */
     static LogServer redis(Path parent, ServerRow row, Sizes sizes) throws IOException {
-        if (!isOnPath("redis-server")) {
-            throw new MissingServerException("there is no redis-server on the PATH; on Debian and Ubuntu: apt-get install redis-server");
+        if (Peers.onPath("redis-server").isEmpty()) {
+            throw new MissingServerException(
+                    "there is no redis-server on the PATH; on Debian and Ubuntu: apt-get install redis-server");
         }
         Path dir = Files.createTempDirectory(parent, "redis").toAbsolutePath();
         int port = Peers.freePorts(1)[0];
-        return new Child(dir, port, RedisConnection::new, sizes,
-                "redis-server", "--bind", "127.0.0.1", "--port", "" + port, "--dir", dir.toString(), "--save", "",
-                "--appendonly", "yes", "--appendfsync", row.isDurable() ? "always" : "no", "--auto-aof-rewrite-percentage", "0");
+        return new Child(
+                dir,
+                port,
+                RedisConnection::new,
+                sizes,
+                "redis-server",
+                "--bind",
+                "127.0.0.1",
+                "--port",
+                "" + port,
+                "--dir",
+                dir.toString(),
+                "--save",
+                "",
+                "--appendonly",
+                "yes",
+                "--appendfsync",
+                row.isDurable() ? "always" : "no",
+                "--auto-aof-rewrite-percentage",
+                "0");
     }
 
     /** One NATS server with JetStream. */
     static LogServer nats(Path parent, ServerRow row, Sizes sizes) throws Exception {
-        if (!isOnPath("go") && Files.notExists(NatsCluster.BINARY)) {
-            throw new MissingServerException("there is no go on the PATH, which builds the NATS server; on Debian and Ubuntu: apt-get install golang");
+        if (!NatsCluster.isAvailable()) {
+            throw new MissingServerException(
+                    "there is no nats-server on the PATH, and no go to build it; install either of them");
         }
         Path binary = NatsCluster.binary();
         Path dir = Files.createTempDirectory(parent, "nats").toAbsolutePath();
         int port = Peers.freePorts(1)[0];
         Path config = dir.resolve("server.conf");
-        Files.writeString(config, "listen: 127.0.0.1:" + port + "\njetstream { store_dir: \"" + dir.resolve("store") + "\"" + (row.isDurable() ? ", sync_interval: always" : "") + " }\n");
-        return new Child(dir, port, NatsConnection::new, sizes, binary.toString(), "-c", config.toString());
-    }
-
-    private static boolean isOnPath(String program) {
-        return Stream.of(System.getenv("PATH").split(File.pathSeparator)).anyMatch(dir -> Files.isExecutable(Path.of(dir, program)));
+        Files.writeString(
+                config,
+                "listen: 127.0.0.1:"
+                        + port
+                        + "\njetstream { store_dir: \""
+                        + dir.resolve("store")
+                        + "\""
+                        + (row.isDurable() ? ", sync_interval: always" : "")
+                        + " }\n");
+        return new Child(
+                dir, port, NatsConnection::new, sizes, binary.toString(), "-c", config.toString());
     }
 
     private interface Connect {
@@ -101,13 +133,18 @@ final class Servers {
         private final Sizes sizes;
         private final Process process;
 
-        Child(Path dir, int port, Connect connect, Sizes sizes, String... command) throws IOException {
+        Child(Path dir, int port, Connect connect, Sizes sizes, String... command)
+                throws IOException {
             this.dir = dir;
             this.port = port;
             this.connect = connect;
             this.sizes = sizes;
             Path log = dir.resolve("server.log");
-            this.process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+            this.process =
+                    new ProcessBuilder(command)
+                            .redirectErrorStream(true)
+                            .redirectOutput(log.toFile())
+                            .start();
             awaitReady(log);
         }
 
@@ -122,7 +159,8 @@ final class Servers {
                     if (!process.isAlive() || System.nanoTime() - began > START_NANOS_MAX) {
                         String said = Files.readString(log);
                         close();
-                        throw new IOException("the server did not start; it said:\n" + said, notYet);
+                        throw new IOException(
+                                "the server did not start; it said:\n" + said, notYet);
                     }
                 }
                 try {

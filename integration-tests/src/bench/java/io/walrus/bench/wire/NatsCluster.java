@@ -12,16 +12,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Three NATS servers with JetStream; the server is built by {@code go install} when it is needed first. */
+/**
+ * Three NATS servers with JetStream; if there is no {@code nats-server} on the PATH, {@code go
+ * install} builds one.
+ */
 public final class NatsCluster implements Closeable {
     private static final String SERVER = "github.com/nats-io/nats-server/v2@v2.15.3";
 
     /** Where the server is, or will be. */
-    public static final Path BINARY = Path.of("target", "peers", "nats-server").toAbsolutePath();
+    private static final Path BINARY = Path.of("target", "peers", "nats-server").toAbsolutePath();
 
     private static final int BUILD_MINUTES_MAX = 15;
     private static final long START_NANOS_MAX = 60_000_000_000L;
@@ -29,44 +33,99 @@ public final class NatsCluster implements Closeable {
     private final Path dir;
     private final List<Process> processes = new ArrayList<>();
     private final String addresses;
+    private final Path binary;
+    private final int[] ports;
 
-    /** @param isDurable an ack means that a majority has synced the entry */
-    NatsCluster(Path parent, boolean isDurable) throws Exception {
-        Path binary = binary();
+    /**
+     * @param isDurable an ack means that a majority has synced the entry
+     */
+    public NatsCluster(Path parent, boolean isDurable) throws Exception {
+        binary = binary();
         dir = Files.createTempDirectory(parent, "nats");
-        int[] ports = Peers.freePorts(6);
-        addresses = "nats://127.0.0.1:" + ports[0] + ",nats://127.0.0.1:" + ports[1] + ",nats://127.0.0.1:" + ports[2];
+        ports = Peers.freePortPairs(3);
+        addresses =
+                "nats://127.0.0.1:"
+                        + ports[0]
+                        + ",nats://127.0.0.1:"
+                        + ports[1]
+                        + ",nats://127.0.0.1:"
+                        + ports[2];
         for (int i = 0; i < 3; i++) {
             Path config = dir.resolve("server" + i + ".conf");
-            Files.writeString(config, """
+            Files.writeString(
+                    config,
+                    """
                     server_name: n%d
                     listen: 127.0.0.1:%d
                     jetstream { store_dir: "%s", sync_interval: %s }
                     cluster { name: bench, listen: 127.0.0.1:%d, routes: [nats://127.0.0.1:%d, nats://127.0.0.1:%d, nats://127.0.0.1:%d] }
-                    """.formatted(i, ports[i], dir.resolve("store" + i), isDurable ? "always" : "2m", ports[3 + i], ports[3], ports[4], ports[5]));
-            processes.add(new ProcessBuilder(binary.toString(), "-c", config.toString())
-                    .redirectErrorStream(true)
-                    .redirectOutput(dir.resolve("server" + i + ".log").toFile())
-                    .start());
+                    """
+                            .formatted(
+                                    i,
+                                    ports[i],
+                                    dir.resolve("store" + i),
+                                    isDurable ? "always" : "2m",
+                                    ports[i] + 1,
+                                    ports[0] + 1,
+                                    ports[1] + 1,
+                                    ports[2] + 1));
+            processes.add(start(i));
         }
+    }
+
+    private Process start(int node) throws IOException {
+        return new ProcessBuilder(
+                        binary.toString(), "-c", dir.resolve("server" + node + ".conf").toString())
+                .redirectErrorStream(true)
+                .redirectOutput(
+                        ProcessBuilder.Redirect.appendTo(
+                                dir.resolve("server" + node + ".log").toFile()))
+                .start();
+    }
+
+    /** Starts a server again after its process has ended, without waiting for it. */
+    public void restart(int node) throws IOException {
+        processes.set(node, start(node));
+    }
+
+    public ProcessHandle process(int node) {
+        return processes.get(node).toHandle();
+    }
+
+    public String address(int node) {
+        return "nats://127.0.0.1:" + ports[node];
+    }
+
+    /** Returns true if the server is installed or can be built. */
+    public static boolean isAvailable() {
+        return Peers.onPath("nats-server").isPresent()
+                || Files.exists(BINARY)
+                || Peers.onPath("go").isPresent();
     }
 
     /** The server, which is built if it is not there. */
     public static Path binary() throws Exception {
+        Optional<Path> installed = Peers.onPath("nats-server");
+        if (installed.isPresent()) {
+            return installed.get();
+        }
         if (Files.notExists(BINARY)) {
             ProcessBuilder build = new ProcessBuilder("go", "install", SERVER).inheritIO();
             build.environment().put("GOBIN", BINARY.getParent().toString());
             Process go = build.start();
             if (!go.waitFor(BUILD_MINUTES_MAX, TimeUnit.MINUTES) || go.exitValue() != 0) {
                 go.destroyForcibly();
-                throw new IOException("the NATS server cannot be built: 'go install " + SERVER + "' failed; Go has to be installed");
+                throw new IOException(
+                        "the NATS server cannot be built: 'go install "
+                                + SERVER
+                                + "' failed; Go has to be installed");
             }
         }
         return BINARY;
     }
 
     /** Tries again while the servers start and elect a leader. */
-    private static <T> T whenStarted(Callable<T> call) throws Exception {
+    public static <T> T whenStarted(Callable<T> call) throws Exception {
         long began = System.nanoTime();
         while (true) {
             try {
@@ -84,7 +143,13 @@ public final class NatsCluster implements Closeable {
     Peers.Publisher client(int thread) throws Exception {
         Connection connection = whenStarted(() -> Nats.connect(addresses));
         String subject = "t" + thread;
-        StreamConfiguration stream = StreamConfiguration.builder().name(subject).subjects(subject).replicas(3).storageType(StorageType.File).build();
+        StreamConfiguration stream =
+                StreamConfiguration.builder()
+                        .name(subject)
+                        .subjects(subject)
+                        .replicas(3)
+                        .storageType(StorageType.File)
+                        .build();
         whenStarted(() -> connection.jetStreamManagement().addStream(stream));
         JetStream jetStream = connection.jetStream();
         return new Peers.Publisher() {

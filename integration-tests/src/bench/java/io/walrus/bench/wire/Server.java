@@ -28,8 +28,18 @@ public final class Server implements AutoCloseable {
     private int port;
     private String raft = "";
 
-    private Server(List<String> command, Map<String, String> environment, Path dir) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+    private Server(List<String> command, Map<String, String> environment, Path dir)
+            throws IOException {
+        this(command, environment, dir, ProcessBuilder.Redirect.INHERIT);
+    }
+
+    private Server(
+            List<String> command,
+            Map<String, String> environment,
+            Path dir,
+            ProcessBuilder.Redirect log)
+            throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(log);
         builder.environment().putAll(environment);
         this.process = builder.start();
         this.dir = dir;
@@ -37,16 +47,28 @@ public final class Server implements AutoCloseable {
 
     /** A bare Vert.x echo, with the libraries of the node. */
     static Server echo() throws IOException {
-        String classPath = WalrusJar.path() + File.pathSeparator + System.getProperty("java.class.path");
-        return new Server(java("-cp", classPath, EchoMain.class.getName()), Map.of(), null).awaitReady("clients");
+        String classPath =
+                WalrusJar.path() + File.pathSeparator + System.getProperty("java.class.path");
+        return new Server(java("-cp", classPath, EchoMain.class.getName()), Map.of(), null)
+                .awaitReady("clients");
     }
 
     /** A node as small as the pages of operations say. */
     static Server idleNode(Path dir) throws IOException {
         Path own = Files.createTempDirectory(dir, "node");
-        List<String> command = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m", "-jar", WalrusJar.path().toString(), "node", "--data-dir", own.toString(), "--client-port", "0", "--raft-port", "0");
+        List<String> command =
+                List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx128m",
+                        "-jar",
+                        WalrusJar.path().toString(),
+                        "node",
+                        "--data-dir",
+                        own.toString(),
+                        "--client-port",
+                        "0",
+                        "--raft-port",
+                        "0");
         return new Server(command, Map.of(), own).awaitReady("stop it with");
     }
 
@@ -64,13 +86,39 @@ public final class Server implements AutoCloseable {
     }
 
     /** A node, started by the {@code walrus} script; {@code more} are its flags. */
-    public static Server node(Path dir, Map<String, String> environment, String... more) throws IOException {
+    public static Server node(Path dir, Map<String, String> environment, String... more)
+            throws IOException {
         Map<String, String> all = new HashMap<>(environment);
-        // Rows warm their nodes up with their own work, and an idle node must not disturb the run of a peer.
+        all.put("JDK_JAVA_OPTIONS", String.join(" ", JVM_FLAGS));
+        return launchedNode(dir, all, more);
+    }
+
+    /** Like {@link #node}, but the script alone chooses the heap size and the garbage collector. */
+    public static Server launchedNode(Path dir, Map<String, String> environment, String... more)
+            throws IOException {
+        Map<String, String> all = new HashMap<>(environment);
+        // Rows warm their nodes up with their own work, and an idle node must not disturb the run
+        // of a peer.
         all.putIfAbsent("WALRUS_WARM_UP", "0");
         all.put("JAVA_HOME", System.getProperty("java.home"));
-        all.put("JDK_JAVA_OPTIONS", String.join(" ", JVM_FLAGS));
-        return node(List.of(WalrusJar.path().resolveSibling("walrus").toString()), dir, all, more);
+        return node(List.of(launcher()), dir, all, more);
+    }
+
+    /**
+     * Starts a node with only the given flags, without waiting for it. Closing it keeps its files,
+     * so that it can be restarted.
+     */
+    public static Server launch(List<String> flags, Map<String, String> environment, Path log)
+            throws IOException {
+        List<String> command = new ArrayList<>(List.of(launcher(), "node"));
+        command.addAll(flags);
+        Map<String, String> all = new HashMap<>(environment);
+        all.put("JAVA_HOME", System.getProperty("java.home"));
+        return new Server(command, all, null, ProcessBuilder.Redirect.appendTo(log.toFile()));
+    }
+
+    private static String launcher() {
+        return WalrusJar.path().resolveSibling("walrus").toString();
     }
 
     /** A node of another version. */
@@ -78,16 +126,33 @@ public final class Server implements AutoCloseable {
         return node(java("-jar", jar.toString()), dir, Map.of(), more);
     }
 
-    private static Server node(List<String> program, Path dir, Map<String, String> environment, String... more) throws IOException {
+    private static Server node(
+            List<String> program, Path dir, Map<String, String> environment, String... more)
+            throws IOException {
         Path own = Files.createTempDirectory(dir, "node");
         List<String> command = new ArrayList<>(program);
-        command.addAll(List.of("node", "--data-dir", own.toString(), "--client-port", "0", "--raft-port", "0"));
+        command.addAll(
+                List.of(
+                        "node",
+                        "--data-dir",
+                        own.toString(),
+                        "--client-port",
+                        "0",
+                        "--raft-port",
+                        "0"));
         command.addAll(List.of(more));
         return new Server(command, environment, own).awaitReady("stop it with");
     }
 
+    /** Waits until a node from {@link #launch} reports that it is ready. */
+    public void awaitReady() throws IOException {
+        awaitReady("stop it with");
+    }
+
     private Server awaitReady(String lastLine) throws IOException {
-        BufferedReader said = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+        BufferedReader said =
+                new BufferedReader(
+                        new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
         String line;
         while ((line = said.readLine()) != null) {
             Matcher clients = CLIENTS.matcher(line);
@@ -102,7 +167,11 @@ public final class Server implements AutoCloseable {
                 return this;
             }
         }
-        throw new IOException("the server ended before it was ready; what it said is above");
+        throw new IOException("the server ended before it was ready; see its log");
+    }
+
+    public ProcessHandle process() {
+        return process.toHandle();
     }
 
     public int port() {
@@ -145,7 +214,11 @@ public final class Server implements AutoCloseable {
 
     /** The same flags for all. */
     private static List<String> java(String... program) {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java")
+                                        .toString()));
         command.addAll(JVM_FLAGS);
         command.addAll(List.of(program));
         return command;
