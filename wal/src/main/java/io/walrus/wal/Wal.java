@@ -17,6 +17,7 @@ import io.walrus.wal.uring.Uring;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -226,7 +227,7 @@ public final class Wal implements Closeable {
      */
     public Optional<CompletionStage<Long>> tryAppendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         FrameBody.Batch batch = batch(payloads, appendedAt);
         return engine.batches().isPreparedFor(batch)
                 ? Optional.ofNullable(stream.appendAsyncAtOnce(batch))
@@ -264,7 +265,7 @@ public final class Wal implements Closeable {
      *     {@code STOPPED} if the move cannot be made durable
      */
     public Optional<Entry> readNext(String topic, boolean checkpoint) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
         return checkpoint ? cursor.readOne() : cursor.peek(1, 1).stream().findFirst();
     }
@@ -279,7 +280,7 @@ public final class Wal implements Closeable {
      * @throws WalException as for {@link #readNext}
      */
     public List<Entry> readBatch(String topic, int maxBytes, boolean checkpoint) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         Cursor cursor = cursors.cursor(stream, StreamCursors.CONSUMING);
         return checkpoint ? cursor.read(maxBytes) : cursor.peek(maxBytes, StreamReader.ENTRIES_MAX);
     }
@@ -294,7 +295,8 @@ public final class Wal implements Closeable {
      *     {@code DAMAGED} if the first entry is damaged; {@code IO} if the disk cannot be read
      */
     public List<Entry> readAt(String topic, long offset, int maxBytes) {
-        return StreamReader.read(openStream(topic), offset, maxBytes, StreamReader.ENTRIES_MAX);
+        return StreamReader.read(
+                engine.openStream(topic), offset, maxBytes, StreamReader.ENTRIES_MAX);
     }
 
     /**
@@ -310,7 +312,7 @@ public final class Wal implements Closeable {
      * @throws WalException as for {@link #readAt}
      */
     public long visit(String topic, long offset, EntryVisitor visitor) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         return StreamReader.visit(stream, offset, Objects.requireNonNull(visitor, "visitor"));
     }
 
@@ -331,7 +333,7 @@ public final class Wal implements Closeable {
      * @throws WalException as for {@link #readNext}
      */
     public int visitNext(String topic, int maxEntries, EntryVisitor visitor) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         if (maxEntries < 1) {
             throw new IllegalArgumentException("maxEntries must be at least 1, got " + maxEntries);
         }
@@ -346,7 +348,7 @@ public final class Wal implements Closeable {
      * @throws WalException as for {@link #readAt}
      */
     public List<Entry> readBatchesAt(String topic, long offset, int maxBytes) {
-        return StreamReader.readBatches(openStream(topic), offset, maxBytes);
+        return StreamReader.readBatches(engine.openStream(topic), offset, maxBytes);
     }
 
     /**
@@ -363,7 +365,7 @@ public final class Wal implements Closeable {
      *     {@code FAILED} if it may have moved
      */
     public void commit(String topic, String cursor, long nextOffset) {
-        cursors.commit(openStream(topic), cursor, nextOffset);
+        cursors.commit(engine.openStream(topic), cursor, nextOffset);
     }
 
     /**
@@ -371,7 +373,7 @@ public final class Wal implements Closeable {
      * damaged cursor.
      */
     public void seek(String topic, String cursor, long offset) {
-        cursors.seek(openStream(topic), cursor, offset);
+        cursors.seek(engine.openStream(topic), cursor, offset);
     }
 
     /**
@@ -381,7 +383,7 @@ public final class Wal implements Closeable {
      * @throws WalException {@code DAMAGED} if the cursor's stored value is damaged
      */
     public OptionalLong cursor(String topic, String cursor) {
-        return cursors.position(openStream(topic), cursor);
+        return cursors.position(engine.openStream(topic), cursor);
     }
 
     /**
@@ -391,7 +393,7 @@ public final class Wal implements Closeable {
      * @throws WalException {@code DAMAGED} if the stored value of any cursor is damaged
      */
     public Map<String, Long> cursors(String topic) {
-        return cursors.positions(openStream(topic));
+        return cursors.positions(engine.openStream(topic));
     }
 
     /**
@@ -404,7 +406,7 @@ public final class Wal implements Closeable {
      * @throws WalException {@code IO} if the disk cannot be read
      */
     public OptionalLong offsetAtTime(String topic, Instant time) {
-        return TimestampSearch.offsetAt(openStream(topic), time);
+        return TimestampSearch.offsetAt(engine.openStream(topic), time);
     }
 
     /**
@@ -416,14 +418,16 @@ public final class Wal implements Closeable {
      *     may have been created
      */
     public void create(String topic) {
-        Stream stream = engine.streamOrNew(topic);
-        if (engine.isEach()) {
-            engine.whileOpen(engine::awaitAcks);
-        }
-        if (stream.isDeleted()) {
-            throw new WalException(
-                    WalException.Kind.NO_TOPIC, "the topic is being deleted: " + topic);
-        }
+        life.create(topic);
+    }
+
+    /**
+     * Creates several topics like {@link #create}, with at most one sync for all of them.
+     *
+     * @return the failure of each topic for which {@code create} would have thrown
+     */
+    public Map<String, WalException> createAll(Collection<String> topics) {
+        return life.createAll(topics);
     }
 
     /**
@@ -446,7 +450,7 @@ public final class Wal implements Closeable {
      * truncation, the count may include entries that have just been removed.
      */
     public long entryCount(String topic) {
-        Stream stream = openStream(topic);
+        Stream stream = engine.openStream(topic);
         // The start first: it may pass an end that was read before.
         long start = stream.startOffset();
         return stream.visibleEnd() - start;
@@ -457,7 +461,7 @@ public final class Wal implements Closeable {
      * It equals {@link #endOffset} if the topic is empty.
      */
     public long startOffset(String topic) {
-        return openStream(topic).startOffset();
+        return engine.openStream(topic).startOffset();
     }
 
     /**
@@ -465,7 +469,7 @@ public final class Wal implements Closeable {
      * it is as durable as the {@link FsyncPolicy} requires.
      */
     public long endOffset(String topic) {
-        return openStream(topic).visibleEnd();
+        return engine.openStream(topic).visibleEnd();
     }
 
     /**
@@ -473,7 +477,7 @@ public final class Wal implements Closeable {
      * The result may not include concurrent appends.
      */
     public long usedBytes(String topic) {
-        return openStream(topic).chain().usedBytes();
+        return engine.openStream(topic).chain().usedBytes();
     }
 
     /**
@@ -487,12 +491,22 @@ public final class Wal implements Closeable {
      *     CLOSED} if the topic was not sealed; {@code FAILED} if it may have been sealed
      */
     public long seal(String topic) {
-        return life.seal(openStream(topic));
+        return life.seal(engine.openStream(topic));
+    }
+
+    /**
+     * Seals several topics like {@link #seal}, with shared syncs. Each topic succeeds or fails on
+     * its own.
+     *
+     * @return the failure of each topic for which {@code seal} would have thrown
+     */
+    public Map<String, WalException> sealAll(Collection<String> topics) {
+        return life.forAll(topics, life::sealAll);
     }
 
     /** Returns whether a topic is sealed and the seal is durable. */
     public boolean isSealed(String topic) {
-        return openStream(topic).isSealRecorded();
+        return engine.openStream(topic).isSealRecorded();
     }
 
     /**
@@ -507,7 +521,17 @@ public final class Wal implements Closeable {
      *     nothing was deleted; {@code FAILED} if the topic may have been deleted
      */
     public void delete(String topic) {
-        life.delete(openStream(topic));
+        life.delete(engine.openStream(topic));
+    }
+
+    /**
+     * Deletes several topics like {@link #delete}, with one sync. Each topic succeeds or fails on
+     * its own.
+     *
+     * @return the failure of each topic for which {@code delete} would have thrown
+     */
+    public Map<String, WalException> deleteAll(Collection<String> topics) {
+        return life.forAll(topics, life::deleteAll);
     }
 
     /**
@@ -522,7 +546,7 @@ public final class Wal implements Closeable {
      *     removed
      */
     public void truncateBefore(String topic, long offset) {
-        life.truncateBefore(openStream(topic), offset);
+        life.truncateBefore(engine.openStream(topic), offset);
     }
 
     /**
@@ -548,11 +572,6 @@ public final class Wal implements Closeable {
     /** Returns a snapshot of the log's counters. This also works on a closed log. */
     public WalStats stats() {
         return engine.stats();
-    }
-
-    private Stream openStream(String topic) {
-        engine.health().requireOpen();
-        return engine.stream(topic);
     }
 
     /**

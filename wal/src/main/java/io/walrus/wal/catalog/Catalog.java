@@ -220,16 +220,19 @@ public final class Catalog implements Closeable {
     }
 
     private void change(CatalogRecord.Kind kind, long id, long number) {
-        synchronized (this) {
-            requireStream(id);
-            write(
-                    kind,
-                    id,
-                    number,
-                    "",
-                    kind == CatalogRecord.Kind.DELETED ? 0 : SPARE_BYTES_AFTER_CHANGE);
-        }
+        changeUnforced(kind, id, number);
         force();
+    }
+
+    /** Writes a seal, truncation or deletion. It is durable after the next {@link #force}. */
+    public synchronized void changeUnforced(CatalogRecord.Kind kind, long id, long number) {
+        requireStream(id);
+        write(
+                kind,
+                id,
+                number,
+                "",
+                kind == CatalogRecord.Kind.DELETED ? 0 : SPARE_BYTES_AFTER_CHANGE);
     }
 
     /** The slot of a cursor, given to it if it has none. Not forced. */

@@ -29,8 +29,6 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     /** A log that only commits small groups never allocates the large buffer. */
     private static final int FIRST_BUFFER_BYTES = 16 << 10;
 
-    private static final long NAP_NANOS = 1_000_000_000L;
-
     private final CommitQueue queue = new CommitQueue();
     private final CommitDelay delay;
     private ByteBuffer buffer = LittleEndian.allocateDirect(FIRST_BUFFER_BYTES);
@@ -98,7 +96,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
                 if (closing) {
                     return;
                 }
-                delay.awaitFirst(NAP_NANOS);
+                delay.awaitFirst(EngineLoop.NEVER);
             }
         }
     }

@@ -35,6 +35,9 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
     private volatile long lastSyncNanos;
     private volatile boolean closing;
 
+    /** The thread sleeps with nothing to sync, so the next write must wake it. */
+    private volatile boolean isIdle;
+
     /** Work for this thread; its exceptions go to the caller. */
     public interface Work {
         void run() throws IOException;
@@ -73,11 +76,16 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
     /** Runs work about once a second. */
     public void everySecond(Work work) {
         maintenance = work;
+        queue.wake();
         loop.reschedule();
     }
 
     /** Reports a write that the next interval of {@code every()} has to sync. */
     public void written() {
+        if (isIdle) {
+            isIdle = false;
+            queue.wake();
+        }
         loop.reschedule();
     }
 
@@ -153,7 +161,7 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
                     return;
                 }
                 if (tasks.isEmpty() && !closing) {
-                    queue.sleep(napNanos());
+                    sleep();
                 }
             }
         }
@@ -245,10 +253,25 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
                 && runtime.nanoTime() - lastSyncNanos >= every.interval().toNanos();
     }
 
-    private long napNanos() {
-        return policy instanceof FsyncPolicy.Every every && !health.isFailed()
-                ? Math.max(1, every.interval().toNanos() - (runtime.nanoTime() - lastSyncNanos))
-                : NAP_NANOS;
+    /** Sleeps without a timeout if there is neither anything to sync nor any retention. */
+    private void sleep() {
+        long nanos = maintenance == null ? EngineLoop.NEVER : NAP_NANOS;
+        if (!(policy instanceof FsyncPolicy.Every every) || health.isFailed()) {
+            queue.sleep(nanos);
+            return;
+        }
+        long interval = every.interval().toNanos();
+        // Set before the check, so that a concurrent write is either seen or wakes this thread.
+        isIdle = true;
+        if (syncer.isClean()) {
+            queue.sleep(nanos);
+            long now = runtime.nanoTime();
+            lastSyncNanos = now - Math.floorMod(now - lastSyncNanos, interval);
+            isIdle = false;
+        } else {
+            isIdle = false;
+            queue.sleep(Math.max(1, interval - (runtime.nanoTime() - lastSyncNanos)));
+        }
     }
 
     private void tick() {

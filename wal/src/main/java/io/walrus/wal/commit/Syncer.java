@@ -116,18 +116,30 @@ public final class Syncer {
     }
 
     /** Syncs everything written to one stream before this call. */
-    public synchronized void syncStream(Stream stream) throws IOException {
-        finalIfFailed(() -> syncFilesOf(stream));
+    public void syncStream(Stream stream) throws IOException {
+        syncStreams(List.of(stream));
     }
 
-    private void syncFilesOf(Stream stream) throws IOException {
+    /** Syncs everything written to some streams before this call. */
+    public synchronized void syncStreams(Collection<Stream> streams) throws IOException {
+        finalIfFailed(() -> syncFilesOf(streams));
+    }
+
+    private void syncFilesOf(Collection<Stream> streams) throws IOException {
         syncCatalog();
-        Set<Path> syncedDirs = new HashSet<>();
-        for (StreamFile file : stream.chain().files()) {
-            if (file.isDirty()) {
-                syncFile(new DirtyFiles.Dirty(stream, file), syncedDirs);
+        syncInParallel(dirtyFilesOf(streams));
+    }
+
+    private static List<DirtyFiles.Dirty> dirtyFilesOf(Collection<Stream> streams) {
+        List<DirtyFiles.Dirty> files = new ArrayList<>();
+        for (Stream stream : streams) {
+            for (StreamFile file : stream.chain().files()) {
+                if (file.isDirty()) {
+                    files.add(new DirtyFiles.Dirty(stream, file));
+                }
             }
         }
+        return files;
     }
 
     /**
@@ -159,9 +171,13 @@ public final class Syncer {
     }
 
     private void syncFiles() throws IOException {
-        Set<Path> syncedDirs = new HashSet<>();
         List<DirtyFiles.Dirty> upTo = takeDirty();
-        syncParents(upTo, syncedDirs);
+        syncInParallel(upTo);
+        idleTails.synced(upTo);
+    }
+
+    private void syncInParallel(List<DirtyFiles.Dirty> upTo) throws IOException {
+        syncParents(upTo, new HashSet<>());
         Collection<List<DirtyFiles.Dirty>> streams = byStream(upTo);
         if (streams.size() < FORCED_TOGETHER_FROM) {
             for (List<DirtyFiles.Dirty> files : streams) {
@@ -172,7 +188,6 @@ public final class Syncer {
         } else {
             forcers.all(streams.stream().map(files -> (Force) () -> syncFiles(files)).toList());
         }
-        idleTails.synced(upTo);
     }
 
     /** A file whose bytes are written and whose name is durable. */

@@ -267,12 +267,12 @@ public final class Engine {
     /**
      * The stream of a name.
      *
-     * @throws WalException NO_TOPIC
+     * @throws WalException NO_TOPIC or CLOSED
      */
-    public Stream stream(String topic) {
+    public Stream openStream(String topic) {
+        health.requireOpen();
         Stream stream = find(topic);
         if (stream == null) {
-            health.requireOpen();
             TopicNames.check(topic, options.topicNameLengthMax());
             throw new WalException(WalException.Kind.NO_TOPIC, "no such topic: " + topic);
         }

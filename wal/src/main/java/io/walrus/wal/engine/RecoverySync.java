@@ -39,6 +39,7 @@ final class RecoverySync {
             }
         }
         takeCursors();
+        engine.flusher().written();
         if (distrusted) {
             FailureMark.remove(disk, dir);
         }

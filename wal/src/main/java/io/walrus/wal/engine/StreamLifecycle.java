@@ -3,17 +3,53 @@ package io.walrus.wal.engine;
 import io.walrus.wal.WalException;
 import io.walrus.wal.commit.Flusher;
 import io.walrus.wal.file.StreamFile;
+import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Seals, deletes and truncates streams. Syncs run on the flusher while the caller waits. The
  * catalogue is synced before any file is removed.
+ *
+ * <p>Seals and deletions are queued. The flusher takes all that wait, from every caller, and makes
+ * them durable with one sync of the catalogue.
  */
 public final class StreamLifecycle {
 
     private final Engine engine;
+    private final Queue<Change> seals = new ConcurrentLinkedQueue<>();
+    private final Queue<Change> deletions = new ConcurrentLinkedQueue<>();
+
+    /** A seal or a deletion. Its caller reads the result after the flusher has run. */
+    private static final class Change {
+        final Stream stream;
+        final long endOffset;
+        boolean isWritten;
+        @Nullable WalException refusal;
+
+        Change(Stream stream, long endOffset) {
+            this.stream = stream;
+            this.endOffset = endOffset;
+        }
+    }
+
+    private interface Batch {
+        void apply(List<Change> changes) throws IOException;
+    }
 
     public StreamLifecycle(Engine engine) {
         this.engine = engine;
@@ -21,37 +57,146 @@ public final class StreamLifecycle {
 
     /** Freezes a stream at its exact end; durable when this returns. Again: the same end. */
     public long seal(Stream stream) {
-        if (stream.isSealRecorded()) {
-            return stream.visibleEnd();
-        }
-        var end = new long[1];
-        engine.whileOpen(
-                () -> {
-                    end[0] = stream.stopForSeal();
-                    try {
-                        if (engine.isAckDelayed()) {
-                            engine.awaitAcks();
-                        }
-                        engine.flusher().call(() -> record(stream, end[0]));
-                    } catch (WalException refused) {
-                        if (!engine.health().isFailed() && !stream.isSealRecorded()) {
-                            stream.unseal();
-                        }
-                        throw refused;
-                    }
-                });
-        return end[0];
+        throwAny(sealAll(List.of(stream)));
+        return stream.visibleEnd();
     }
 
-    private void record(Stream stream, long end) throws IOException {
-        if (stream.isSealRecorded() || stream.isDeleted()) {
+    /** Seals streams with shared syncs, and returns the failures by topic name. */
+    public Map<String, WalException> sealAll(Collection<Stream> streams) {
+        Map<String, WalException> refusals = new LinkedHashMap<>();
+        List<Stream> open = streams.stream().filter(stream -> !stream.isSealRecorded()).toList();
+        if (!open.isEmpty()) {
+            try {
+                engine.whileOpen(() -> seal(open, refusals));
+            } catch (WalException refused) {
+                open.forEach(stream -> refusals.putIfAbsent(stream.name(), refused));
+            }
+        }
+        return refusals;
+    }
+
+    private void seal(List<Stream> streams, Map<String, WalException> refusals) {
+        List<Change> changes = new ArrayList<>();
+        for (Stream stream : streams) {
+            try {
+                changes.add(new Change(stream, stream.stopForSeal()));
+            } catch (WalException refused) {
+                refusals.put(stream.name(), refused);
+            }
+        }
+        if (changes.isEmpty()) {
             return;
         }
-        finalSync(() -> engine.syncer().syncStream(stream));
-        engine.changeCatalog(() -> engine.catalog().sealed(stream.id(), end));
-        stream.sealRecorded();
-        giveBackTheRest(stream.chain());
-        engine.options().observer().sealed(stream.name(), end);
+        if (engine.isAckDelayed()) {
+            engine.awaitAcks();
+        }
+        submit(changes, seals, this::recordSeals, refusals);
+        for (Change change : changes) {
+            if (change.refusal != null
+                    && !engine.health().isFailed()
+                    && !change.stream.isSealRecorded()) {
+                change.stream.unseal();
+            }
+        }
+    }
+
+    private void submit(
+            List<Change> changes,
+            Queue<Change> queue,
+            Batch batch,
+            Map<String, WalException> refusals) {
+        queue.addAll(changes);
+        engine.flusher().call(() -> drain(queue, batch));
+        for (Change change : changes) {
+            if (change.refusal != null) {
+                engine.health().reported();
+                refusals.put(change.stream.name(), change.refusal);
+            }
+        }
+    }
+
+    /** The queue is empty if an earlier task has taken this caller's changes as well. */
+    private void drain(Queue<Change> queue, Batch batch) {
+        List<Change> changes = new ArrayList<>();
+        for (Change next = queue.poll(); next != null; next = queue.poll()) {
+            changes.add(next);
+        }
+        try {
+            batch.apply(changes);
+        } catch (WalException refused) {
+            refuse(changes, refused);
+        } catch (IOException | RuntimeException | Error unexpected) {
+            refuse(changes, engine.health().fail(unexpected));
+        }
+    }
+
+    private void refuse(List<Change> changes, WalException cause) {
+        for (Change change : changes) {
+            if (change.refusal == null) {
+                // A record that was written may be on disk, whatever stopped its sync.
+                change.refusal = change.isWritten ? engine.health().fail(cause) : cause;
+            }
+        }
+    }
+
+    private static void throwAny(Map<String, WalException> refusals) {
+        if (!refusals.isEmpty()) {
+            throw refusals.values().iterator().next();
+        }
+    }
+
+    private void recordSeals(List<Change> changes) throws IOException {
+        List<Change> due =
+                changes.stream()
+                        .filter(one -> !one.stream.isSealRecorded() && !one.stream.isDeleted())
+                        .toList();
+        if (due.isEmpty()) {
+            return;
+        }
+        finalSync(() -> engine.syncer().syncStreams(streamsOf(due)));
+        for (Change change : record(CatalogRecord.Kind.SEALED, due)) {
+            Stream stream = change.stream;
+            if (!stream.isSealRecorded()) {
+                stream.sealRecorded();
+                giveBackTheRest(stream.chain());
+                engine.options().observer().sealed(stream.name(), change.endOffset);
+            }
+        }
+    }
+
+    private static Set<Stream> streamsOf(List<Change> changes) {
+        Set<Stream> streams = new LinkedHashSet<>();
+        changes.forEach(change -> streams.add(change.stream));
+        return streams;
+    }
+
+    /** Writes the changes to the catalogue, syncs it once, and returns those that it accepted. */
+    private List<Change> record(CatalogRecord.Kind kind, List<Change> changes) {
+        Map<Stream, Change> firsts = new HashMap<>();
+        List<Change> written = new ArrayList<>();
+        for (Change change : changes) {
+            Change first = firsts.putIfAbsent(change.stream, change);
+            if (first != null) {
+                change.isWritten = first.isWritten;
+                change.refusal = first.refusal;
+                continue;
+            }
+            try {
+                engine.changeCatalog(
+                        () ->
+                                engine.catalog()
+                                        .changeUnforced(
+                                                kind, change.stream.id(), change.endOffset));
+                change.isWritten = true;
+                written.add(change);
+            } catch (WalException refused) {
+                change.refusal = refused;
+            }
+        }
+        if (!written.isEmpty()) {
+            engine.changeCatalog(engine.catalog()::force);
+        }
+        return written;
     }
 
     /** The seal is durable: a disk that takes nothing back undoes nothing. */
@@ -78,32 +223,56 @@ public final class StreamLifecycle {
      * slots to others.
      */
     public void delete(Stream stream) {
-        engine.health().requireHealthy();
-        stream.markDeleted(true);
-        try {
-            // Not while the log is kept open: a move that waits for the same may be behind a close.
-            engine.streamCursors().awaitMoves(stream);
-            engine.whileOpen(
-                    () ->
-                            engine.flusher()
-                                    .call(() -> engine.syncer().exclusively(() -> remove(stream))));
-        } catch (WalException refused) {
-            boolean isThere = engine.find(stream.name()) == stream;
-            stream.markDeleted(!isThere || engine.health().isFailed());
-            throw refused;
-        }
+        throwAny(deleteAll(List.of(stream)));
     }
 
-    private void remove(Stream stream) throws IOException {
-        if (engine.find(stream.name()) != stream) {
-            return;
+    /** Deletes streams with one sync, and returns the failures by topic name. */
+    public Map<String, WalException> deleteAll(Collection<Stream> streams) {
+        Map<String, WalException> refusals = new LinkedHashMap<>();
+        List<Change> changes = new ArrayList<>();
+        try {
+            engine.health().requireHealthy();
+            for (Stream stream : streams) {
+                stream.markDeleted(true);
+                changes.add(new Change(stream, 0));
+                // Not while the log is kept open: a move that waits for the same may be behind a
+                // close.
+                engine.streamCursors().awaitMoves(stream);
+            }
+            engine.whileOpen(
+                    () ->
+                            submit(
+                                    changes,
+                                    deletions,
+                                    all -> engine.syncer().exclusively(() -> remove(all)),
+                                    refusals));
+        } catch (WalException refused) {
+            streams.forEach(stream -> refusals.putIfAbsent(stream.name(), refused));
         }
-        engine.changeCatalog(() -> engine.catalog().deleted(stream.id()));
-        engine.forget(stream);
-        stream.markRemoved();
-        engine.streamCursors().forget(stream);
-        removeFiles(stream);
-        afterRemoval(stream);
+        for (Change change : changes) {
+            if (refusals.containsKey(change.stream.name())) {
+                change.stream.markDeleted(!isListed(change.stream) || engine.health().isFailed());
+            }
+        }
+        return refusals;
+    }
+
+    private boolean isListed(Stream stream) {
+        return engine.find(stream.name()) == stream;
+    }
+
+    private void remove(List<Change> changes) {
+        List<Change> due = changes.stream().filter(one -> isListed(one.stream)).toList();
+        Set<Stream> removed = streamsOf(record(CatalogRecord.Kind.DELETED, due));
+        for (Stream stream : removed) {
+            engine.forget(stream);
+            stream.markRemoved();
+            engine.streamCursors().forget(stream);
+            removeFiles(stream);
+        }
+        if (!removed.isEmpty()) {
+            afterRemoval(removed);
+        }
     }
 
     /** The deletion is recorded, so the next opening removes what cannot be removed now. */
@@ -148,7 +317,7 @@ public final class StreamLifecycle {
         for (StreamFile file : stream.truncateBefore(offset)) {
             removeFile(stream, file);
         }
-        afterRemoval(stream);
+        afterRemoval(Set.of(stream));
     }
 
     private void removeFile(Stream stream, StreamFile file) {
@@ -163,8 +332,62 @@ public final class StreamLifecycle {
     /**
      * The catalogue gets the freed space before appends take it, or the next removal could fail.
      */
-    private void afterRemoval(Stream stream) {
+    private void afterRemoval(Set<Stream> streams) {
         engine.catalog().replenish();
-        engine.dirty().forgetRemoved(stream);
+        engine.dirty().forgetRemoved(streams);
+    }
+
+    /** Creates streams with one sync at most, and returns the failures by topic name. */
+    public Map<String, WalException> createAll(Collection<String> topics) {
+        Map<String, WalException> refusals = new LinkedHashMap<>();
+        List<Stream> streams = find(topics, engine::streamOrNew, refusals);
+        try {
+            if (engine.isEach() && !streams.isEmpty()) {
+                engine.whileOpen(engine::awaitAcks);
+            }
+        } catch (WalException refused) {
+            streams.forEach(stream -> refusals.put(stream.name(), refused));
+        }
+        for (Stream stream : streams) {
+            if (stream.isDeleted()) {
+                refusals.putIfAbsent(
+                        stream.name(),
+                        new WalException(
+                                WalException.Kind.NO_TOPIC,
+                                "the topic is being deleted: " + stream.name()));
+            }
+        }
+        return refusals;
+    }
+
+    /** Applies a bulk change to the topics that exist, and returns all failures by topic name. */
+    public Map<String, WalException> forAll(
+            Collection<String> topics, Function<List<Stream>, Map<String, WalException>> change) {
+        Map<String, WalException> refusals = new LinkedHashMap<>();
+        List<Stream> streams = find(topics, engine::openStream, refusals);
+        if (!streams.isEmpty()) {
+            refusals.putAll(change.apply(streams));
+        }
+        return refusals;
+    }
+
+    private static List<Stream> find(
+            Collection<String> topics,
+            Function<String, Stream> lookup,
+            Map<String, WalException> refusals) {
+        List<Stream> streams = new ArrayList<>();
+        for (String topic : topics) {
+            try {
+                streams.add(lookup.apply(topic));
+            } catch (WalException refused) {
+                refusals.put(topic, refused);
+            }
+        }
+        return streams;
+    }
+
+    /** Creates a stream if it does not exist. */
+    public void create(String topic) {
+        throwAny(createAll(Collections.singletonList(topic)));
     }
 }

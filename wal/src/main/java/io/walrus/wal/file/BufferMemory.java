@@ -20,12 +20,21 @@ import org.jspecify.annotations.Nullable;
 public final class BufferMemory {
 
     private final long totalBytes;
+    private final int buffersPerFileMax;
     private final AtomicLong leftBytes;
     private final Map<Integer, Deque<Released>> releasedBySize = new HashMap<>();
 
     private record Released(ByteBuffer bytes, BooleanSupplier isUnused) {}
 
     public BufferMemory(long bytes) {
+        this(bytes, BufferedFileIo.BUFFERS_MAX);
+    }
+
+    /**
+     * @param buffersPerFileMax how many buffers of one file may wait for the journal
+     */
+    public BufferMemory(long bytes, int buffersPerFileMax) {
+        this.buffersPerFileMax = buffersPerFileMax;
         totalBytes = bytes;
         leftBytes = new AtomicLong(bytes);
     }
@@ -84,5 +93,9 @@ public final class BufferMemory {
 
     public long leftBytes() {
         return leftBytes.get();
+    }
+
+    int buffersPerFileMax() {
+        return buffersPerFileMax;
     }
 }

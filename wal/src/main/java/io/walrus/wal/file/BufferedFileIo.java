@@ -24,7 +24,7 @@ public final class BufferedFileIo implements FileIo {
     static final int USUAL_BYTES_MAX = 32 << 10;
     private static final int SMALLEST_BYTES = 4 << 10;
     private static final int BUFFERS_PER_FILE = 16;
-    private static final int BUFFERS_MAX = 2;
+    static final int BUFFERS_MAX = 2;
 
     /**
      * For a few busy files under a journal. The append that finds the buffer full waits until it is
@@ -109,7 +109,8 @@ public final class BufferedFileIo implements FileIo {
             boolean isEnlarged = mayEnlarge && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
             bufferBytes = isEnlarged ? ENLARGED_BYTES : usualBytes;
         }
-        ByteBuffer acquired = buffers == BUFFERS_MAX ? null : memory.acquire(bufferBytes);
+        ByteBuffer acquired =
+                buffers == memory.buffersPerFileMax() ? null : memory.acquire(bufferBytes);
         if (acquired != null) {
             buffers++;
         }

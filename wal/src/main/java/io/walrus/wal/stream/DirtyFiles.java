@@ -3,6 +3,7 @@ package io.walrus.wal.stream;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.StreamFile;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** The stream files that were written since their last sync. Any thread. */
@@ -38,12 +39,13 @@ public final class DirtyFiles {
         queue.add(file);
     }
 
-    /** Drops the removed files of a stream, since a log may never sync. No sync may run. */
-    public void forgetRemoved(Stream stream) {
+    /** Drops the removed files of some streams, since a log may never sync. No sync may run. */
+    public void forgetRemoved(Set<Stream> streams) {
         queue.removeIf(
                 one ->
-                        one.stream() == stream
-                                && (stream.isRemoved() || !stream.chain().holds(one.file())));
+                        streams.contains(one.stream())
+                                && (one.stream().isRemoved()
+                                        || !one.stream().chain().holds(one.file())));
     }
 
     /** Counts them one by one. */

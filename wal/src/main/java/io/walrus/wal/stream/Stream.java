@@ -156,7 +156,6 @@ public final class Stream implements FileIo.Ends {
     private boolean takesAtOnce(int frameBytes) {
         StreamFile file = chain.last();
         return chain.hasRoom(nextOffset, FrameFormat.padded(frameBytes))
-                && !isReserved
                 && file.isFilledTo(file.usedBytes() + frameBytes)
                 && file.bytes().takesAtOnce(file.usedBytes(), frameBytes);
     }

@@ -2,27 +2,38 @@ package io.walrus.wal.thread;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A fixed pool of engine threads for one role; a thread is started when a task needs it. */
+/**
+ * A fixed pool of engine threads for one role; a thread starts when a task needs it and ends when
+ * it is idle.
+ */
 final class EngineExecutor implements EnginePool {
 
     private static final long TASKS_MILLIS_MAX = 30_000;
 
-    private final ExecutorService tasks;
+    private static final long IDLE_SECONDS = 10;
+
+    private final ThreadPoolExecutor tasks;
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
     EngineExecutor(String role, int threads) {
         tasks =
-                Executors.newFixedThreadPool(
+                new ThreadPoolExecutor(
                         threads,
+                        threads,
+                        IDLE_SECONDS,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(),
                         work -> {
                             Thread thread = EngineThreads.named(role).newThread(work);
+                            started.removeIf(old -> old.getState() == Thread.State.TERMINATED);
                             started.add(thread);
                             return thread;
                         });
+        tasks.allowCoreThreadTimeOut(true);
     }
 
     @Override

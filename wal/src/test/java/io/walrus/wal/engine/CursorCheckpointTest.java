@@ -40,7 +40,7 @@ final class CursorCheckpointTest {
         WalOptions options = log.options.backend(backend).observer(new CheckpointAtNextSync());
         engine = Engine.open(options, log.disk, new ThreadedRuntime());
         checkpoints = true;
-        engine.streamCursors().commit(engine.stream(TOPIC), "reader", 2);
+        engine.streamCursors().commit(engine.openStream(TOPIC), "reader", 2);
         engine.close();
 
         assertThat(powerCuts).hasSize(SEEDS);
