@@ -587,4 +587,12 @@ public sealed interface Command extends Request {
             Range.offset(offset);
         }
     }
+
+    /** Carries several requests between nodes. See {@link BulkFormat}. */
+    record Bulk(List<Buffer> entries) implements Command {
+        public Bulk {
+            Range.count(entries.size());
+            entries = List.copyOf(entries);
+        }
+    }
 }

@@ -95,5 +95,16 @@ final class ReplicaVerbs {
                     in -> new Command.Sizes(in.name()),
                     (sizes, out) -> {});
 
+    static final VerbRow<Command.Bulk> BULK =
+            new VerbRow<>(
+                    Command.Bulk.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.ENTRIES,
+                    "BULK <count> <entries>",
+                    in -> new Command.Bulk(in.entries()),
+                    (bulk, out) -> out.entries(bulk.entries()));
+
     private ReplicaVerbs() {}
 }

@@ -412,7 +412,9 @@ public enum Verb {
     TRIM(RecordVerbs.TRIM),
     PARTS(RecordVerbs.PARTS),
     COMMITS(RecordVerbs.COMMITS),
-    PRODS(RecordVerbs.PRODS);
+    PRODS(RecordVerbs.PRODS),
+
+    BULK(ReplicaVerbs.BULK);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -23,6 +23,9 @@ public final class SessionlessRequests {
         if (command.verb().group() == Verb.Group.APPEND) {
             new AppendBatcher(router, isPeer, (index, reply) -> answer.accept(reply), Runnable::run)
                     .start(List.of(command));
+        } else if (command instanceof Command.Bulk bulk) {
+            BulkRequests.answer(
+                    bulk, (one, reply) -> router.ask(one, isPeer, () -> true, reply), answer);
         } else if (command instanceof Command.Register register) {
             router.register(register.topic(), answer);
         } else {

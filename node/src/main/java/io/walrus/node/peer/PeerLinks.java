@@ -15,6 +15,7 @@ import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -158,6 +159,11 @@ public final class PeerLinks {
     /** Asks for what a replica has, or has it copied; no entries wait behind that. Likewise. */
     public Future<Reply> askReplica(NodeMetadata node, Command.OnTopic command) {
         return send(pool.forReplicas(node, command.topic(), false), command);
+    }
+
+    /** Like {@link #askReplica}, for several requests with that verb. Requires feature level 7. */
+    public Future<Reply> askReplicas(NodeMetadata node, Verb verb, Command.Bulk requests) {
+        return pool.forReplicas(node, verb.name(), false).send(requests);
     }
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */

@@ -243,6 +243,7 @@ final class RequestDispatcher {
             }
             case FACTOR -> router.setReplicas((Command.Factor) command, answer);
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
+            case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
             default -> route((Command.OnTopic) command, answer);
         }

@@ -55,16 +55,21 @@ final class DamagedReplicas {
         this.stalls = stalls;
     }
 
-    /** Periodically: compares each sealed segment that this node should hold with its log. */
+    /** Periodically: tries again to replace the copies that are known to be damaged or short. */
     void monitor() {
         if (replacing.isIdle()) {
-            seen.clear();
+            List<StoredSegment> tried = List.copyOf(seen);
+            tried.forEach(seen::remove);
+            tried.forEach(this::replace);
         }
-        for (TopicMetadata topic : metadata.view().topics().values()) {
-            for (SegmentMetadata segment : topic.segments()) {
-                if (isHeld(segment)) {
-                    replace(StoredSegment.of(topic, segment.number()));
-                }
+        store.replicas().damaged().forEach(this::replace);
+    }
+
+    /** Compares each sealed segment of a topic that this node should hold with its log. */
+    void examine(TopicMetadata topic) {
+        for (SegmentMetadata segment : topic.segments()) {
+            if (isHeld(segment)) {
+                replace(StoredSegment.of(topic, segment.number()));
             }
         }
     }

@@ -11,6 +11,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Stalls;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -19,8 +20,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Copies to others what they have too little of, before this node leaves its cluster: one segment
- * at a time. Any thread; nothing blocks.
+ * Copies to others what they have too little of, before this node leaves its cluster: many small
+ * segments at a time, or two large ones. Any thread; nothing blocks.
  */
 final class Decommission {
 
@@ -67,14 +68,20 @@ final class Decommission {
 
     private CompletionStage<Void> copyNext() {
         ClusterMetadata view = metadata.view();
+        var copies = new ArrayList<CompletableFuture<Void>>();
+        long weight = 0;
         for (TopicMetadata topic : view.topics().values()) {
             for (SegmentMetadata segment : topic.segments()) {
-                if (isDue(view, topic, segment)) {
-                    return copy(view, topic, segment).thenCompose(copied -> copyNext());
+                if (weight < SegmentCopier.WEIGHT_MAX && isDue(view, topic, segment)) {
+                    weight += SegmentCopier.weightOf(segment);
+                    copies.add(copy(view, topic, segment).toCompletableFuture());
                 }
             }
         }
-        return CompletableFuture.completedStage(null);
+        return copies.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.allOf(copies.toArray(CompletableFuture[]::new))
+                        .thenCompose(copied -> copyNext());
     }
 
     private boolean isDue(ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {

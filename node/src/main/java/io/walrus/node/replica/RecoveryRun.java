@@ -1,6 +1,7 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
@@ -8,12 +9,12 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.task.Retry;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -24,12 +25,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
  * Finds the count of one segment whose leader is gone, and has it committed: asks the replicas to
  * take nothing more, has a quorum get the longest log, and proposes its count. Whatever was done
- * before a failure may be done again. Any thread; the lock guards the answers.
+ * before a failure may be done again. It has no timer of its own; {@link Recoveries} calls {@link
+ * #tick}. Any thread; the lock guards the answers.
  */
 final class RecoveryRun {
 
@@ -41,7 +44,9 @@ final class RecoveryRun {
      */
     private static final long LIVE_MILLIS_MAX = 2_000;
 
-    private static final long RETRY_MILLIS = 50;
+    /** The same for a replica that does not count as live, but may answer, like a draining one. */
+    private static final long GRACE_MILLIS = 50;
+
     private static final long MILLIS_MAX = 6_000;
 
     private final MetadataService metadata;
@@ -52,10 +57,14 @@ final class RecoveryRun {
     private final SegmentMetadata segment;
     private final StoredSegment stored;
     private final Stalls.Work work;
-    private final Retry retry;
 
     private final List<SegmentRecovery.Answer> answers = new ArrayList<>();
     private final CompletableFuture<Void> enough = new CompletableFuture<>();
+
+    /** Sums of ticks instead of clock readings, so that a suspended process keeps its time. */
+    private final AtomicLong ageMillis = new AtomicLong();
+
+    private final AtomicLong sufficientMillis = new AtomicLong();
 
     RecoveryRun(
             MetadataService metadata,
@@ -73,7 +82,6 @@ final class RecoveryRun {
         this.segment = segment;
         this.stored = StoredSegment.of(topic, segment.number());
         this.work = work;
-        this.retry = Retry.every(links.scheduler(), RETRY_MILLIS);
     }
 
     /** Whether the segment still waits for its count, and can get one. */
@@ -86,17 +94,31 @@ final class RecoveryRun {
     /** Completes with what became of the proposal. */
     CompletionStage<Outcome> begin() {
         segment.copies().forEach(this::fence);
-        retry.await(() -> isOver() || isSufficient(answers()), MILLIS_MAX)
-                .thenCompose(
-                        some ->
-                                retry.await(
-                                        () ->
-                                                isOver()
-                                                        || !isSufficient(answers())
-                                                        || !awaitsLiveReplica(),
-                                        LIVE_MILLIS_MAX))
-                .thenRun(() -> enough.complete(null));
         return enough.thenCompose(over -> sealAndPropose(answers()));
+    }
+
+    /** Notes that time has passed, and stops waiting for answers when it is up. */
+    void tick(long millis) {
+        ageMillis.addAndGet(millis);
+        if (!enough.isDone()) {
+            if (isSufficient(answers())) {
+                sufficientMillis.addAndGet(millis);
+            }
+            proceedIfEnough();
+        }
+    }
+
+    long ageMillis() {
+        return ageMillis.get();
+    }
+
+    private void proceedIfEnough() {
+        List<SegmentRecovery.Answer> told = answers();
+        if (told.size() == segment.replicas().size()
+                || isOver()
+                || (isSufficient(told) ? !awaitsReplica(told) : ageMillis() >= MILLIS_MAX)) {
+            enough.complete(null);
+        }
     }
 
     private boolean isOver() {
@@ -105,8 +127,10 @@ final class RecoveryRun {
 
     private void fence(Replica replica) {
         var request = new Command.Fence(topic.name(), segment.number(), segment.epoch());
-        retry.run(
-                        () -> links.ask(replica.node(), stored, request),
+        links.askUntil(
+                        replica.node(),
+                        stored,
+                        request,
                         () -> isOver() || !replica.isIn(metadata.view()),
                         failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
                 .thenAccept(
@@ -120,9 +144,7 @@ final class RecoveryRun {
         synchronized (this) {
             answers.add(answer);
         }
-        if (answers().size() == segment.replicas().size()) {
-            enough.complete(null);
-        }
+        proceedIfEnough();
     }
 
     private synchronized List<SegmentRecovery.Answer> answers() {
@@ -135,11 +157,17 @@ final class RecoveryRun {
                 && SegmentRecovery.isSufficient(segment, segment.holders(view), told);
     }
 
-    private boolean awaitsLiveReplica() {
-        List<Integer> answered = nodesOf(answers());
+    private boolean awaitsReplica(List<SegmentRecovery.Answer> told) {
+        List<Integer> answered = nodesOf(told);
         Set<Integer> live = liveNodes.get();
+        long waitedMillis = sufficientMillis.get();
         return segment.holders(metadata.view()).stream()
-                .anyMatch(node -> live.contains(node) && !answered.contains(node));
+                .filter(node -> !answered.contains(node))
+                .anyMatch(
+                        node ->
+                                live.contains(node)
+                                        ? waitedMillis < LIVE_MILLIS_MAX
+                                        : waitedMillis < GRACE_MILLIS && !links.isSilent(node));
     }
 
     private static List<Integer> nodesOf(List<SegmentRecovery.Answer> told) {
@@ -194,11 +222,19 @@ final class RecoveryRun {
                         found.cursor().within(segment.number(), found.count()),
                         next(),
                         holders);
-        return store.sizeForSeal(metadata.view(), stored, found.count())
+        return sizeOf(found.count())
                 .thenCompose(
                         size ->
                                 metadata.propose(
                                         MetadataCommand.SealWithSize.of(seal, stored.id(), size)));
+    }
+
+    /** An empty segment may have no stream to measure. */
+    private CompletionStage<Optional<SegmentSize>> sizeOf(long count) {
+        ClusterMetadata view = metadata.view();
+        return count == 0 && view.featureLevel() >= FeatureLevel.SIZES
+                ? CompletableFuture.completedStage(Optional.of(SegmentSize.EMPTY))
+                : store.sizeForSeal(view, stored, count);
     }
 
     /** Needed only where nobody leads the topic. */

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Requests about replicas to other nodes, wherever these are now. Any thread; nothing blocks. */
@@ -36,6 +37,7 @@ final class ReplicaLinks {
     private final Scheduler scheduler;
     private final Sender ordered;
     private final Sender unordered;
+    private final RetriedRequests retried;
     private BiConsumer<PinnedCommand, Consumer<Reply>> here;
 
     /** By node, so that a node that is down is logged once and not for each of its segments. */
@@ -52,6 +54,7 @@ final class ReplicaLinks {
         this.scheduler = scheduler;
         this.ordered = ordered;
         this.unordered = unordered;
+        this.retried = new RetriedRequests(scheduler);
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
@@ -82,6 +85,21 @@ final class ReplicaLinks {
         return unlessRefused(node, answer.future());
     }
 
+    /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link RetriedRequests}. */
+    CompletionStage<Reply> askUntil(
+            int node,
+            StoredSegment segment,
+            Command.OnTopic command,
+            BooleanSupplier isOver,
+            Consumer<Throwable> failed) {
+        return retried.run(node, () -> ask(node, segment, command), isOver, failed);
+    }
+
+    /** Whether the last request to that node got no reply. */
+    boolean isSilent(int node) {
+        return unanswered.containsKey(node);
+    }
+
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
     static CompletionStage<Reply> unlessRefused(int node, Future<Reply> answer) {
         var result = new CompletableFuture<Reply>();
@@ -103,9 +121,14 @@ final class ReplicaLinks {
 
     /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */
     static Optional<String> refusalIn(Throwable failure) {
-        return failure instanceof NoReplyException || failure.getCause() instanceof NoReplyException
+        return isUnanswered(failure)
                 ? Optional.empty()
                 : Optional.of(Refusals.of(failure).message());
+    }
+
+    static boolean isUnanswered(Throwable failure) {
+        return failure instanceof NoReplyException
+                || failure.getCause() instanceof NoReplyException;
     }
 
     private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
@@ -122,7 +145,11 @@ final class ReplicaLinks {
                     .computeIfAbsent(node, id -> new FailureLog(() -> "replication to node " + id))
                     .failed(String.valueOf(answer.cause().getMessage()));
         } else if (!unanswered.isEmpty()) {
-            Optional.ofNullable(unanswered.remove(node)).ifPresent(FailureLog::succeeded);
+            FailureLog outage = unanswered.remove(node);
+            if (outage != null) {
+                outage.succeeded();
+                scheduler.schedule(0, () -> retried.resume(node));
+            }
         }
     }
 

@@ -5,25 +5,30 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
-import java.util.HashMap;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Ticker;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Gives topics that this node leads a new segment when its replicas are too few: within a segment
- * they never change.
+ * Gives topics that this node leads a new segment when their replicas are too few, since the
+ * replicas of a segment never change. It also starts repairs.
  *
- * <p>Called periodically, by one thread at a time.
+ * <p>It examines only the topics that have changed and the segments that await a reply. All topics
+ * are examined when a node comes or goes. {@link #tick} and {@link #monitor} are called by one
+ * thread at a time, and the other methods by any thread.
  */
 public final class ReplicaMonitor {
 
@@ -38,7 +43,8 @@ public final class ReplicaMonitor {
     /** A node that restarts comes back to its segments. */
     private static final long ABSENT_NANOS = 5_000_000_000L;
 
-    private static final int ROLLOVERS_MAX = 16;
+    /** A node that has just become live is included in new segments after this time. */
+    private static final long RETURNED_NANOS = 1_000_000_000L;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -47,11 +53,17 @@ public final class ReplicaMonitor {
     private final Supplier<Set<Integer>> liveNodes;
     private final LongSupplier clockNanos;
 
-    private final Queue<StoredSegment> due = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger rolling = new AtomicInteger();
+    private final Ticker ticker = new Ticker(this::tick);
+    private final Set<String> changed = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean haveAllChanged = new AtomicBoolean(true);
 
-    /** Since when these segments could have more live replicas. */
-    private final Map<StoredSegment, Long> tooFewSince = new HashMap<>();
+    /** When each segment that could have more live replicas is to be rolled over. */
+    private final Map<StoredSegment, Long> rolloverNanos = new LinkedHashMap<>();
+
+    /** What the last tick saw. */
+    private ClusterMetadata lastView;
+
+    private Set<Integer> lastLive = Set.of();
 
     private final Set<StoredSegment> givingUp = ConcurrentHashMap.newKeySet();
     private long lastTickNanos;
@@ -74,40 +86,103 @@ public final class ReplicaMonitor {
         this.clockNanos = clockNanos;
         this.lastTickNanos = clockNanos.getAsLong();
         this.resumedNanos = lastTickNanos;
+        this.lastView = metadata.view();
+        replication.whenBusy(ticker::request);
     }
 
-    /** Each lease period: ends segments that no append can be acknowledged in. */
-    public void tick() {
-        ClusterMetadata view = metadata.view();
+    /** Calls {@link #tick} each lease period while there is something to watch. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    /** Notes the topics that the next tick has to examine. */
+    public void onChange(ViewChange change) {
+        change.topics().ifPresentOrElse(changed::addAll, () -> haveAllChanged.set(true));
+        ticker.request();
+    }
+
+    /** Returns whether another tick is needed. That includes waiting for a node to return. */
+    boolean tick() {
         Set<Integer> live = liveNodes.get();
+        examineChanges(live);
+        ClusterMetadata view = metadata.view();
         boolean wasPaused = wasPaused();
-        for (Map.Entry<StoredSegment, ReplicaSet> open : replication.open()) {
-            if (open.getKey().topic().isDeletedIn(view)) {
-                replication.close(open.getKey());
-                continue;
-            }
-            SegmentMetadata known = open.getValue().known();
-            long stalledNanos = open.getValue().stalledNanos();
-            boolean isStalled =
-                    stalledNanos > STALL_NANOS
-                            && liveHolders(view, known, live) < known.ackQuorum()
-                            && live.size() > 1;
-            if (hasNoQuorum(view, known)) {
-                giveUp(open.getKey(), Set.of(), "too few of its replicas are still members");
-            } else if (isStalled) {
-                giveUp(open.getKey(), Set.of(), "too few of its replicas are live");
-            } else if (!wasPaused
-                    && stalledNanos > LIVE_STALL_NANOS
-                    && !known.replicas().containsAll(live)) {
-                Set<Integer> silent = open.getValue().silentFor(LIVE_STALL_NANOS);
-                giveUp(
-                        open.getKey(),
-                        silent,
-                        "nodes " + silent + " are not confirming its entries");
-            }
+        for (StoredSegment segment : replication.takeBusy()) {
+            replication
+                    .followers(segment)
+                    .ifPresent(followers -> endIfStuck(view, live, segment, followers, wasPaused));
         }
-        replication.retry();
-        startNext();
+        startRollovers();
+        return !rolloverNanos.isEmpty() || !live.containsAll(view.nodes().keySet());
+    }
+
+    private void examineChanges(Set<Integer> live) {
+        boolean isAll = haveAllChanged.getAndSet(false) || !live.equals(lastLive);
+        boolean hasNewNode = !lastLive.containsAll(live);
+        List<String> names = List.copyOf(changed);
+        names.forEach(changed::remove);
+        // Read last, so that it includes every change that was just taken.
+        ClusterMetadata view = metadata.view();
+        Collection<TopicMetadata> topics =
+                isAll
+                        ? view.topics().values()
+                        : names.stream().flatMap(name -> view.topic(name).stream()).toList();
+        if (isAll || names.stream().anyMatch(name -> mayBeDeleted(name, view))) {
+            replication.watchAll();
+        }
+        lastLive = Set.copyOf(live);
+        lastView = view;
+        for (TopicMetadata topic : topics) {
+            topic.openSegment()
+                    .filter(open -> hasTooFew(view, live, topic, open))
+                    .ifPresent(
+                            open -> {
+                                boolean isIntact = live.containsAll(open.replicas());
+                                rollOverAfter(
+                                        StoredSegment.of(topic, open.number()),
+                                        hasNewNode && isIntact ? RETURNED_NANOS : ABSENT_NANOS);
+                            });
+        }
+        if (isAll) {
+            rolloverNanos.keySet().removeIf(segment -> !hasTooFew(segment));
+        }
+        replication.examine(view, topics);
+    }
+
+    private boolean mayBeDeleted(String name, ClusterMetadata view) {
+        return view.topic(name).isEmpty()
+                || lastView.topic(name).filter(old -> !StoredTopic.of(old).isIn(view)).isPresent();
+    }
+
+    /** Ends a segment in which no append can be acknowledged, and keeps watching one that lags. */
+    private void endIfStuck(
+            ClusterMetadata view,
+            Set<Integer> live,
+            StoredSegment segment,
+            ReplicaSet followers,
+            boolean wasPaused) {
+        if (segment.topic().isDeletedIn(view)) {
+            replication.close(segment);
+            return;
+        }
+        SegmentMetadata known = followers.known();
+        long stalledNanos = followers.stalledNanos();
+        boolean hasNoQuorum = hasNoQuorum(view, known);
+        if (stalledNanos > 0 || hasNoQuorum) {
+            replication.watch(segment);
+        }
+        if (hasNoQuorum) {
+            giveUp(segment, Set.of(), "too few of its replicas are still members");
+        } else if (stalledNanos > STALL_NANOS
+                && liveHolders(view, known, live) < known.ackQuorum()
+                && live.size() > 1) {
+            giveUp(segment, Set.of(), "too few of its replicas are live");
+        } else if (!wasPaused
+                && stalledNanos > LIVE_STALL_NANOS
+                && !known.replicas().containsAll(live)) {
+            Set<Integer> silent = followers.silentFor(LIVE_STALL_NANOS);
+            giveUp(segment, silent, "nodes " + silent + " are not confirming its entries");
+        }
     }
 
     /** Whether a recent tick came late, so that this node itself may have caused a stall. */
@@ -163,12 +238,40 @@ public final class ReplicaMonitor {
         return segment.holders(view).size() < segment.ackQuorum();
     }
 
-    /** A few at a time, so that each topic pauses for one rollover only. */
-    private void startNext() {
-        StoredSegment next;
-        while (rolling.get() < ROLLOVERS_MAX && (next = due.poll()) != null) {
-            rolling.incrementAndGet();
-            rollover.start(next).whenComplete((done, failure) -> rolling.decrementAndGet());
+    private boolean hasTooFew(
+            ClusterMetadata view, Set<Integer> live, TopicMetadata topic, SegmentMetadata open) {
+        return self.opened(open)
+                && liveHolders(view, open, live) < Math.min(view.replicasOf(topic), live.size());
+    }
+
+    private boolean hasTooFew(StoredSegment segment) {
+        ClusterMetadata view = metadata.view();
+        return segment.knownIn(view)
+                .filter(known -> known.state() == SegmentState.OPEN)
+                .filter(
+                        open ->
+                                hasTooFew(
+                                        view,
+                                        liveNodes.get(),
+                                        segment.topic().knownIn(view).orElseThrow(),
+                                        open))
+                .isPresent();
+    }
+
+    private void rollOverAfter(StoredSegment segment, long nanos) {
+        rolloverNanos.putIfAbsent(segment, clockNanos.getAsLong() + nanos);
+    }
+
+    private void startRollovers() {
+        long now = clockNanos.getAsLong();
+        for (var each = rolloverNanos.entrySet().iterator(); each.hasNext(); ) {
+            Map.Entry<StoredSegment, Long> planned = each.next();
+            if (now - planned.getValue() >= 0) {
+                if (hasTooFew(planned.getKey())) {
+                    rollover.startInBackground(planned.getKey());
+                }
+                each.remove();
+            }
         }
     }
 
@@ -177,32 +280,13 @@ public final class ReplicaMonitor {
         return segment.holders(view).stream().filter(live::contains).count();
     }
 
-    /** Rarely, since it looks at all topics: ends segments that could have more live replicas. */
+    /**
+     * Rarely: notices a node that failed without any effect on the metadata, and retries repairs.
+     */
     public void monitor() {
-        ClusterMetadata view = metadata.view();
-        Set<Integer> live = liveNodes.get();
-        long now = clockNanos.getAsLong();
-        var still = new HashMap<StoredSegment, Long>();
-        for (TopicMetadata topic : view.topics().values()) {
-            topic.openSegment()
-                    .filter(self::opened)
-                    .filter(
-                            open ->
-                                    liveHolders(view, open, live)
-                                            < Math.min(view.replicasOf(topic), live.size()))
-                    .map(open -> StoredSegment.of(topic, open.number()))
-                    .ifPresent(
-                            segment -> still.put(segment, tooFewSince.getOrDefault(segment, now)));
+        if (!liveNodes.get().equals(lastLive)) {
+            ticker.tick();
         }
-        tooFewSince.clear();
-        tooFewSince.putAll(still);
-        due.clear();
-        still.forEach(
-                (segment, since) -> {
-                    if (now - since >= ABSENT_NANOS) {
-                        due.add(segment);
-                    }
-                });
         for (StoredSegment segment : replication.damaged()) {
             openReplica(segment)
                     .filter(known -> known.leaderNode() != self.nodeId())

@@ -13,60 +13,76 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stalls;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongSupplier;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Copies sealed segments to this node that have too few replicas, one at a time and slowly, so that
- * clients do not notice; and removes those that others have enough of. A copy that was interrupted
- * resumes where it was. A lost segment is restored if this node finds all of it in its log. Any
- * thread; nothing blocks.
+ * Copies sealed segments that have too few replicas to this node, and deletes the copies of which
+ * other nodes have enough. Many small segments are copied at once, and a {@link Throttle} keeps
+ * clients from noticing large ones. An interrupted copy resumes where it was. A lost segment is
+ * restored if this node finds all of it in its log.
+ *
+ * <p>Thread-safe; nothing blocks. The lock guards the queues and their counters.
  */
 final class ReplicaRepair {
 
-    /** After each mebibyte: some 40 MiB a second. */
-    private static final long PAUSE_MILLIS = 25;
-
-    /** A node that is away for longer is not counted on. */
+    /** A node that is down for longer no longer counts as a replica. */
     private static final long ABSENT_NANOS = 300_000_000_000L;
 
-    /** After so many failures the pass waits for the next period: this disk may be full. */
-    private static final int FAILURES_PER_PERIOD = 8;
+    /** After this many failures in a row, no copy starts until the retry: the disk may be full. */
+    private static final int FAILURES_MAX = 8;
+
+    private static final long RETRY_MILLIS_MIN = 500;
+    private static final long RETRY_MILLIS_MAX = 10_000;
+
+    /** A segment to copy, and a node that has it; this node itself if the segment is lost. */
+    private record Task(StoredSegment segment, long count, int from, long weight) {}
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final SegmentCopier copier;
     private final Supplier<Set<Integer>> liveNodes;
-    private final LongSupplier clockNanos;
-
+    private final Scheduler scheduler;
+    private final Retry retry;
     private final Stalls stalls;
-    private final SerialTask copying = new SerialTask(this::copyNext);
+    private final SerialTask starting = new SerialTask(this::startCopies);
 
     /** When each node was seen last; touched by the periodic caller only. */
     private final Map<Integer, Long> seenNanos = new HashMap<>();
 
     private volatile Set<Integer> absent = Set.of();
 
-    /** Used by one round of {@link #copying} at a time. */
-    private String lastTopic = "";
+    /** Copies on this node that the cluster may not need. */
+    private final Set<StoredSegment> surplus = ConcurrentHashMap.newKeySet();
 
-    /** Likewise. Each pass over all segments tries another source. */
-    private int pass;
+    /** A segment is in at most one of these three sets. */
+    private final Set<StoredSegment> due = new LinkedHashSet<>();
 
-    /** Likewise. These segments are skipped until the next pass. */
-    private final Set<StoredSegment> failed = new HashSet<>();
+    private final Set<StoredSegment> running = new HashSet<>();
+    private final Set<StoredSegment> failed = new LinkedHashSet<>();
+    private long runningWeight;
+    private int failuresInARow;
+    private long retryMillis = RETRY_MILLIS_MIN;
+    private boolean isStopped;
+
+    /** Each retry chooses another source. */
+    private int retries;
 
     ReplicaRepair(
             LeaseHolder self,
@@ -74,7 +90,7 @@ final class ReplicaRepair {
             SegmentStore store,
             SegmentCopier copier,
             Supplier<Set<Integer>> liveNodes,
-            LongSupplier clockNanos,
+            Scheduler scheduler,
             Stalls stalls) {
         this.stalls = stalls;
         this.self = self;
@@ -82,104 +98,185 @@ final class ReplicaRepair {
         this.store = store;
         this.copier = copier;
         this.liveNodes = liveNodes;
-        this.clockNanos = clockNanos;
+        this.scheduler = scheduler;
+        this.retry = new Retry(scheduler, RETRY_MILLIS_MIN, RETRY_MILLIS_MAX);
     }
 
-    /** Periodically. */
+    /**
+     * Starts to copy what these topics lack. Call it when they, or the live nodes, have changed.
+     */
+    void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
+        for (TopicMetadata topic : topics) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (segment.state() == SegmentState.SEALED
+                        && !segment.isAt(self.nodeId(), self.storeId())) {
+                    examine(view, topic, segment);
+                }
+            }
+        }
+        starting.request();
+    }
+
+    private void examine(ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
+        StoredSegment stored = StoredSegment.of(topic, segment.number());
+        if (taskOf(view, topic, segment, 0).isPresent()) {
+            enqueue(stored);
+        } else if (isHeld(stored) || copier.isCopying(stored)) {
+            surplus.add(stored);
+        }
+    }
+
+    private synchronized void enqueue(StoredSegment segment) {
+        if (!running.contains(segment) && !failed.contains(segment)) {
+            due.add(segment);
+        }
+    }
+
+    /** Periodically: gives up on nodes that have been down for long, and deletes surplus copies. */
     void monitor() {
-        long now = clockNanos.getAsLong();
         ClusterMetadata view = metadata.view();
+        Set<Integer> before = absent;
+        absent = findAbsent(view);
+        if (!absent.equals(before)) {
+            examine(view, view.topics().values());
+        }
+        surplus.addAll(copier.wanted());
+        for (StoredSegment segment : List.copyOf(surplus)) {
+            if (!isInUse(segment)) {
+                surplus.remove(segment);
+                if (isSurplus(segment, metadata.view())) {
+                    dropIfHeld(segment);
+                }
+            }
+        }
+    }
+
+    /** Starts no further copy. */
+    synchronized void stop() {
+        isStopped = true;
+    }
+
+    private Set<Integer> findAbsent(ClusterMetadata view) {
+        long now = scheduler.nanoTime();
         Set<Integer> live = liveNodes.get();
         for (int node : view.nodes().keySet()) {
             boolean isHere = live.contains(node) || view.isDraining(node);
             seenNanos.merge(node, now, (before, after) -> isHere ? after : before);
         }
         seenNanos.keySet().retainAll(view.nodes().keySet());
-        absent =
-                Set.copyOf(
-                        seenNanos.entrySet().stream()
-                                .filter(seen -> now - seen.getValue() > ABSENT_NANOS)
-                                .map(Map.Entry::getKey)
-                                .toList());
-        copying.request();
+        return Set.copyOf(
+                seenNanos.entrySet().stream()
+                        .filter(seen -> now - seen.getValue() > ABSENT_NANOS)
+                        .map(Map.Entry::getKey)
+                        .toList());
     }
 
-    private CompletionStage<?> copyNext() {
-        Optional<Task> next = next(metadata.view());
-        if (next.isEmpty()) {
-            failed.clear();
-            pass++;
-            return CompletableFuture.completedStage(null);
+    /** The cluster may be about to count on such a copy. */
+    private synchronized boolean isInUse(StoredSegment segment) {
+        return running.contains(segment) || copier.isWanted(segment) || copier.isCopying(segment);
+    }
+
+    private boolean isSurplus(StoredSegment segment, ClusterMetadata view) {
+        return segment.knownIn(view)
+                .filter(known -> known.state() == SegmentState.SEALED)
+                .filter(known -> !known.isAt(self.nodeId(), self.storeId()))
+                .filter(
+                        known ->
+                                known.isSealedEmpty()
+                                        || present(view, known).size()
+                                                >= view.replicasOf(
+                                                        segment.topic()
+                                                                .knownIn(view)
+                                                                .orElseThrow()))
+                .isPresent();
+    }
+
+    private CompletionStage<?> startCopies() {
+        for (Optional<Task> next = take(); next.isPresent(); next = take()) {
+            Task task = next.get();
+            Stalls.Work work =
+                    task.segment()
+                            .track(
+                                    stalls,
+                                    Stalls.Kind.COPY,
+                                    () -> taskOf(task.segment(), 0).isPresent());
+            copy(task, new SegmentCopier.Pace(true, work::progressed))
+                    .whenComplete((outcome, failure) -> ended(task, work, outcome, failure));
         }
-        StoredSegment segment = next.get().segment();
-        Stalls.Work work = segment.track(stalls, Stalls.Kind.COPY, () -> isMissingHere(segment));
-        return copy(next.get(), new SegmentCopier.Pace(PAUSE_MILLIS, work::progressed))
-                .whenComplete((outcome, failure) -> ended(segment, work, outcome, failure));
+        return CompletableFuture.completedStage(null);
     }
 
-    private boolean isMissingHere(StoredSegment segment) {
+    private synchronized Optional<Task> take() {
+        if (isStopped
+                || failuresInARow >= FAILURES_MAX
+                || runningWeight >= SegmentCopier.WEIGHT_MAX) {
+            return Optional.empty();
+        }
+        for (Iterator<StoredSegment> queue = due.iterator(); queue.hasNext(); ) {
+            Optional<Task> task = taskOf(queue.next(), retries);
+            queue.remove();
+            if (task.isPresent()) {
+                running.add(task.get().segment());
+                runningWeight += task.get().weight();
+                return task;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void ended(Task task, Stalls.Work work, Outcome outcome, Throwable failure) {
+        StoredSegment segment = task.segment();
+        ClusterMetadata view = metadata.view();
+        boolean hasFailed =
+                (failure != null || !outcome.isApplied()) && segment.knownIn(view).isPresent();
+        if (hasFailed) {
+            surplus.add(segment);
+            work.failed(Refusals.ofProposal(outcome, failure).message());
+        } else if (segment.isRemovedIn(view) || segment.topic().isDeletedIn(view)) {
+            dropIfHeld(segment);
+        }
+        release(task, hasFailed);
+        starting.request();
+    }
+
+    private synchronized void release(Task task, boolean hasFailed) {
+        running.remove(task.segment());
+        runningWeight -= task.weight();
+        if (!hasFailed) {
+            failuresInARow = 0;
+            retryMillis = RETRY_MILLIS_MIN;
+            // The replica may have been removed again while this copy still counted as running.
+            due.add(task.segment());
+            return;
+        }
+        failuresInARow++;
+        if (failed.isEmpty()) {
+            scheduler.schedule(retryMillis, this::retryFailed);
+            retryMillis = retry.after(retryMillis);
+        }
+        failed.add(task.segment());
+    }
+
+    private void retryFailed() {
+        synchronized (this) {
+            due.addAll(failed);
+            failed.clear();
+            failuresInARow = 0;
+            retries++;
+        }
+        starting.request();
+    }
+
+    private Optional<Task> taskOf(StoredSegment segment, int attempt) {
         ClusterMetadata view = metadata.view();
         return segment.knownIn(view)
                 .flatMap(
                         known ->
                                 taskOf(
                                         view,
-                                        view.topic(segment.topic().name()).orElseThrow(),
+                                        segment.topic().knownIn(view).orElseThrow(),
                                         known,
-                                        0))
-                .isPresent();
-    }
-
-    private void ended(
-            StoredSegment segment, Stalls.Work work, Outcome outcome, Throwable failure) {
-        if (segment.isRemovedIn(metadata.view())) {
-            dropIfHeld(segment);
-        } else if (failure != null || !outcome.isApplied()) {
-            failed.add(segment);
-            work.failed(Refusals.ofProposal(outcome, failure).message());
-            if (failed.size() % FAILURES_PER_PERIOD == 0) {
-                return;
-            }
-        }
-        copying.request();
-    }
-
-    /** A segment to copy, and a node that has it; this node itself if the segment is lost. */
-    private record Task(StoredSegment segment, long count, int from) {}
-
-    /** Goes on with the topic of the last copy, and begins again at the end. */
-    private Optional<Task> next(ClusterMetadata view) {
-        Optional<Task> next = next(view, view.topics().tailMap(lastTopic).values());
-        if (next.isEmpty()) {
-            next = next(view, view.topics().headMap(lastTopic).values());
-        }
-        lastTopic = next.map(task -> task.segment().topic().name()).orElse("");
-        return next;
-    }
-
-    private Optional<Task> next(ClusterMetadata view, Collection<TopicMetadata> topics) {
-        for (TopicMetadata topic : topics) {
-
-            for (SegmentMetadata segment : topic.segments()) {
-                if (segment.state() != SegmentState.SEALED
-                        || segment.isAt(self.nodeId(), self.storeId())) {
-                    continue;
-                }
-                Optional<Task> task =
-                        taskOf(view, topic, segment, pass)
-                                .filter(one -> !failed.contains(one.segment()));
-                if (task.isPresent()) {
-                    return task;
-                }
-                StoredSegment stored = StoredSegment.of(topic, segment.number());
-                if ((segment.isSealedEmpty()
-                                || present(view, segment).size() >= view.replicasOf(topic))
-                        && !copier.isWanted(stored)) {
-                    dropIfHeld(stored);
-                }
-            }
-        }
-        return Optional.empty();
+                                        attempt));
     }
 
     private Optional<Task> taskOf(
@@ -189,10 +286,13 @@ final class ReplicaRepair {
         }
         StoredSegment stored = StoredSegment.of(topic, segment.number());
         long count = segment.count().getAsLong();
+        long weight = SegmentCopier.weightOf(segment);
         if (segment.isLost(view)) {
             boolean isHere =
                     store.replicas().count(stored) >= count && !store.replicas().isDamaged(stored);
-            return isHere ? Optional.of(new Task(stored, count, self.nodeId())) : Optional.empty();
+            return isHere
+                    ? Optional.of(new Task(stored, count, self.nodeId(), weight))
+                    : Optional.empty();
         }
         List<Integer> there = present(view, segment);
         return !there.isEmpty()
@@ -202,8 +302,16 @@ final class ReplicaRepair {
                         new Task(
                                 stored,
                                 count,
-                                there.get(Math.floorMod(attempt + segment.number(), there.size()))))
+                                source(there, attempt + segment.number() + topic.id()),
+                                weight))
                 : Optional.empty();
+    }
+
+    /** Spreads the copies over the live holders. The copier falls back on the others. */
+    private int source(List<Integer> holders, long turn) {
+        List<Integer> live = holders.stream().filter(liveNodes.get()::contains).toList();
+        List<Integer> choice = live.isEmpty() ? holders : live;
+        return choice.get(Math.floorMod(turn, choice.size()));
     }
 
     private List<Integer> present(ClusterMetadata view, SegmentMetadata segment) {
@@ -220,9 +328,20 @@ final class ReplicaRepair {
         return !others.isEmpty() && others.get(segment.number() % others.size()) == self.nodeId();
     }
 
+    private boolean isHeld(StoredSegment segment) {
+        return store.replicas().isHeld(segment) || store.replicas().isDamaged(segment);
+    }
+
     private void dropIfHeld(StoredSegment segment) {
-        if (store.replicas().isHeld(segment) || store.replicas().isDamaged(segment)) {
-            store.replicas().drop(segment);
+        if (isHeld(segment)) {
+            store.replicas()
+                    .drop(segment)
+                    .whenComplete(
+                            (dropped, failure) -> {
+                                if (failure != null) {
+                                    surplus.add(segment);
+                                }
+                            });
         }
     }
 

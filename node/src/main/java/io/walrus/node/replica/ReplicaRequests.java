@@ -15,6 +15,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -50,6 +51,9 @@ public final class ReplicaRequests {
     private final SegmentCopier copier;
     private final Scheduler scheduler;
 
+    /** Hundreds of seals may find this node behind at once. */
+    private final SharedRounds<Boolean> catchUps;
+
     ReplicaRequests(
             LeaseHolder self,
             MetadataService metadata,
@@ -61,6 +65,7 @@ public final class ReplicaRequests {
         this.metadata = metadata;
         this.store = store;
         this.copier = copier;
+        this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
     /** Answers any of the requests below; refuses other ones. */
@@ -134,7 +139,8 @@ public final class ReplicaRequests {
                                 known.state() != SegmentState.OPEN
                                         && known.epoch() >= request.epoch()
                                         && known.isAt(self.nodeId(), self.storeId()),
-                        this::fence));
+                        this::fence,
+                        catchUps::next));
     }
 
     /**
@@ -194,7 +200,8 @@ public final class ReplicaRequests {
                                 known.state() == SegmentState.OPEN
                                         ? known.leaderNode() == request.node()
                                         : known.count().orElse(request.count()) == request.count(),
-                        held -> copy(held, request)));
+                        held -> copy(held, request),
+                        catchUps::next));
     }
 
     private CompletionStage<Reply> copy(StoredSegment held, Command.Copy request) {
@@ -207,8 +214,9 @@ public final class ReplicaRequests {
                 reply::complete,
                 copier.copy(held, request.count(), request.node(), SegmentCopier.Pace.FULL, isNew)
                         .thenApply(copied -> Reply.ok()));
-        scheduler.schedule(COPY_MILLIS, () -> reply.complete(copying(held)));
-        return reply;
+        Runnable cancel =
+                scheduler.scheduleTimeout(COPY_MILLIS, () -> reply.complete(copying(held)));
+        return reply.whenComplete((answered, failure) -> cancel.run());
     }
 
     /** Nobody counts on what is here: others have the sealed segment. */
@@ -283,18 +291,27 @@ public final class ReplicaRequests {
                 && known.isAt(self.nodeId(), self.storeId());
     }
 
-    /** Catches up before it refuses, because the sender may have newer metadata. */
     private CompletionStage<Reply> ifSegment(
             TopicMetadata topic,
             int number,
             Predicate<SegmentMetadata> isFine,
             Function<StoredSegment, CompletionStage<Reply>> work) {
+        return ifSegment(topic, number, isFine, work, metadata::catchUp);
+    }
+
+    /** Catches up before it refuses, because the sender may have newer metadata. */
+    private CompletionStage<Reply> ifSegment(
+            TopicMetadata topic,
+            int number,
+            Predicate<SegmentMetadata> isFine,
+            Function<StoredSegment, CompletionStage<Reply>> work,
+            Supplier<CompletionStage<Boolean>> catchUp) {
         StoredSegment held = StoredSegment.of(topic, number);
         Supplier<Boolean> isKnown = () -> known(held).filter(isFine).isPresent();
         if (isKnown.get()) {
             return work.apply(held);
         }
-        return metadata.catchUp()
+        return catchUp.get()
                 .thenCompose(
                         isUpToDate ->
                                 isKnown.get()

@@ -1,11 +1,11 @@
 package io.walrus.node.replica;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
@@ -28,11 +28,11 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The replicas of this node and of the segments that it leads. Any thread; nothing blocks. */
@@ -43,7 +43,7 @@ public final class Replication implements Replicas {
     private final SegmentStore store;
     private final Supplier<Set<Integer>> liveNodes;
     private final PeerLinks peers;
-    private final Stalls stalls;
+
     private final MemoryBudget budget;
     private final ReplicaLinks links;
     private final SegmentCopier copier;
@@ -52,12 +52,12 @@ public final class Replication implements Replicas {
     private final DamagedReplicas damaged;
     private final Decommission decommission;
     private final Map<StoredSegment, ReplicaSet> open = new ConcurrentHashMap<>();
-    private final Set<StoredSegment> recovering = ConcurrentHashMap.newKeySet();
+    private final Recoveries recoveries;
 
-    private volatile boolean isStopped;
+    /** The open segments whose followers may owe a reply. Only these can stall. */
+    private final Set<StoredSegment> busy = ConcurrentHashMap.newKeySet();
 
-    /** Topics with a segment whose count could not be found yet. */
-    private final Set<String> unrecovered = ConcurrentHashMap.newKeySet();
+    private volatile Runnable whenBusy = () -> {};
 
     public Replication(
             LeaseHolder self,
@@ -74,28 +74,43 @@ public final class Replication implements Replicas {
         this.store = store;
         this.liveNodes = liveNodes;
         this.peers = peers;
-        this.stalls = stalls;
+
         this.links =
                 new ReplicaLinks(
                         self.nodeId(),
                         metadata,
                         scheduler,
                         (node, command) -> peers.replicate(node, command),
-                        (node, command) -> peers.askReplica(node, command));
+                        new BulkSender(
+                                metadata,
+                                (node, command) -> peers.askReplica(node, command),
+                                (node, verb, requests) -> peers.askReplicas(node, verb, requests)));
         this.copier = new SegmentCopier(store, links);
         this.requests = new ReplicaRequests(self, metadata, store, copier, scheduler);
         this.repair =
-                new ReplicaRepair(
-                        self, metadata, store, copier, liveNodes, scheduler::nanoTime, stalls);
+                new ReplicaRepair(self, metadata, store, copier, liveNodes, scheduler, stalls);
+        this.recoveries = new Recoveries(metadata, links, store, liveNodes, stalls);
         this.damaged = new DamagedReplicas(self, metadata, store, copier, stalls);
         this.decommission = new Decommission(self, metadata, links, liveNodes, stalls);
         links.answerHere(requests::answer);
     }
 
-    /** Periodically: replaces damaged copies, and copies segments that have too few replicas. */
+    /** Recovers, replaces and copies those segments of the topics that need it. */
+    void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
+        topics.forEach(damaged::examine);
+        topics.stream().filter(topic -> topic.openSegment().isEmpty()).forEach(recoveries::add);
+        repair.examine(view, topics);
+    }
+
+    /** Periodically: retries the replacement of damaged copies, and deletes surplus ones. */
     void monitor() {
         damaged.monitor();
         repair.monitor();
+    }
+
+    /** Moves the recovery of a topic to the front of the queue, because a client waits for it. */
+    public void hurry(String topic) {
+        recoveries.hurry(topic);
     }
 
     /** Copies to others what they need before this node may leave; goes on where it was. */
@@ -144,8 +159,11 @@ public final class Replication implements Replicas {
 
     @Override
     public ReplicaFeed open(StoredSegment segment, SegmentMetadata known, DurableQuorum quorum) {
-        return known.isReplicated()
-                ? open.computeIfAbsent(
+        if (!known.isReplicated()) {
+            return ReplicaFeed.NONE;
+        }
+        ReplicaSet set =
+                open.computeIfAbsent(
                         segment,
                         one ->
                                 new ReplicaSet(
@@ -155,13 +173,40 @@ public final class Replication implements Replicas {
                                         quorum,
                                         store.replicas(),
                                         links,
-                                        budget))
-                : ReplicaFeed.NONE;
+                                        budget));
+        watch(segment);
+        return (offset, entries, appendedAt) -> {
+            set.written(offset, entries, appendedAt);
+            watch(segment);
+        };
     }
 
-    /** The segments that this node leads and others have too. */
-    Collection<Map.Entry<StoredSegment, ReplicaSet>> open() {
-        return open.entrySet();
+    /** The followers of a segment; empty unless this node writes it. */
+    Optional<ReplicaSet> followers(StoredSegment segment) {
+        return Optional.ofNullable(open.get(segment));
+    }
+
+    /** Sets the listener that is called after {@link #watch}. It must not block. */
+    void whenBusy(Runnable listener) {
+        whenBusy = listener;
+    }
+
+    /** Adds a segment to the next result of {@link #takeBusy}. */
+    void watch(StoredSegment segment) {
+        if (!busy.contains(segment) && busy.add(segment)) {
+            whenBusy.run();
+        }
+    }
+
+    void watchAll() {
+        open.keySet().forEach(this::watch);
+    }
+
+    /** Returns the segments that were opened, written or watched since the last call. */
+    List<StoredSegment> takeBusy() {
+        List<StoredSegment> taken = List.copyOf(busy);
+        taken.forEach(busy::remove);
+        return taken;
     }
 
     @Override
@@ -176,7 +221,8 @@ public final class Replication implements Replicas {
 
     /** Sends nothing more to anybody; what waits for a replica fails. */
     public void stop() {
-        isStopped = true;
+        recoveries.stop();
+        repair.stop();
         List.copyOf(open.keySet()).forEach(this::close);
     }
 
@@ -188,58 +234,9 @@ public final class Replication implements Replicas {
         }
     }
 
-    /** Whether this node leads the topic or, if none does, is the live node with the lowest id. */
-    private boolean recovers(TopicMetadata topic) {
-        return topic.openSegment()
-                        .map(SegmentMetadata::leaderNode)
-                        .or(() -> liveNodes.get().stream().min(Integer::compare))
-                        .orElse(0)
-                == self.nodeId();
-    }
-
     @Override
     public void recover(TopicMetadata topic) {
-        if (isStopped || !recovers(topic)) {
-            return;
-        }
-        for (SegmentMetadata segment : topic.segments()) {
-            if (segment.isReplicated() && segment.state() == SegmentState.SEALING) {
-                recover(topic, segment);
-            }
-        }
-    }
-
-    private void recover(TopicMetadata topic, SegmentMetadata segment) {
-        StoredSegment stored = StoredSegment.of(topic, segment.number());
-        if (segment.isLost(metadata.view()) || !recovering.add(stored)) {
-            return;
-        }
-        BooleanSupplier isNeeded =
-                () ->
-                        RecoveryRun.isNeeded(stored, metadata.view())
-                                && metadata.view()
-                                        .topic(topic.name())
-                                        .filter(this::recovers)
-                                        .isPresent();
-        Stalls.Work work = stored.track(stalls, Stalls.Kind.SEAL, isNeeded);
-        new RecoveryRun(metadata, links, store, liveNodes, topic, segment, work)
-                .begin()
-                .whenComplete(
-                        (outcome, failure) -> {
-                            recovering.remove(stored);
-                            if (isNeeded.getAsBoolean()) {
-                                unrecovered.add(topic.name());
-                                work.failed(Refusals.ofProposal(outcome, failure).message());
-                            }
-                        });
-    }
-
-    /** Asks again for the counts that could not be found. */
-    void retry() {
-        for (String topic : List.copyOf(unrecovered)) {
-            unrecovered.remove(topic);
-            metadata.view().topic(topic).ifPresent(this::recover);
-        }
+        recoveries.add(topic);
     }
 
     @Override
@@ -255,9 +252,12 @@ public final class Replication implements Replicas {
     public CompletionStage<Void> moveCursor(StoredTopic topic, int segment, CursorPosition place) {
         ReplicaSet others = open.get(topic.segment(segment));
         if (others != null) {
-            return store.replicas()
-                    .moveCursor(topic.segment(segment), place)
-                    .<Void, Void>thenCombine(others.moveCursor(place), (here, there) -> null)
+            CompletionStage<Void> storedHere =
+                    store.replicas().moveCursor(topic.segment(segment), place);
+            CompletionStage<Void> storedThere = others.moveCursor(place);
+            watch(topic.segment(segment));
+            return storedHere
+                    .<Void, Void>thenCombine(storedThere, (here, there) -> null)
                     .exceptionallyCompose(
                             failure -> CompletableFuture.failedStage(perhapsMoved(topic, failure)));
         }

@@ -5,7 +5,6 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.task.Retry;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -35,8 +34,7 @@ final class SealQuorum {
      */
     private static final long DAMAGED_MILLIS = 500;
 
-    private static final long RETRY_MILLIS_MIN = 20;
-    private static final long RETRY_MILLIS_MAX = 200;
+    private static final long WATCH_MILLIS = 200;
     private static final long MILLIS_MAX = 20_000;
 
     /**
@@ -109,7 +107,7 @@ final class SealQuorum {
             fail(ErrorCode.UNKNOWN);
         } else {
             askSpares();
-            links.scheduler().schedule(RETRY_MILLIS_MAX, this::watch);
+            links.scheduler().schedule(WATCH_MILLIS, this::watch);
         }
     }
 
@@ -120,9 +118,10 @@ final class SealQuorum {
     }
 
     private void ask(Replica target) {
-        new Retry(links.scheduler(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX)
-                .run(
-                        () -> links.ask(target.node(), segment, request),
+        links.askUntil(
+                        target.node(),
+                        segment,
+                        request,
                         this::isOver,
                         failure -> refused(target, failure))
                 .whenComplete(
@@ -169,8 +168,18 @@ final class SealQuorum {
         if (count >= Math.max(targets.needed(), targets.first().size())) {
             finish();
         } else if (count == targets.needed()) {
-            links.scheduler().schedule(GRACE_MILLIS, this::finish);
+            if (awaitsOnlySilentNodes()) {
+                finish();
+            } else {
+                links.scheduler().schedule(GRACE_MILLIS, this::finish);
+            }
         }
+    }
+
+    private boolean awaitsOnlySilentNodes() {
+        List<Replica> have = sealed();
+        return targets.first().stream()
+                .allMatch(target -> have.contains(target) || links.isSilent(target.node()));
     }
 
     private void finish() {

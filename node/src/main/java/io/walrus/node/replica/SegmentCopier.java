@@ -1,6 +1,8 @@
 package io.walrus.node.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -11,6 +13,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.wal.Entry;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,7 +33,12 @@ import java.util.stream.Stream;
 final class SegmentCopier {
 
     private static final int READ_BYTES = 1 << 20;
-    private static final long CHECK_PAUSE_MILLIS = 25;
+
+    /** The total {@link #weightOf weight} of the background copies that may run at once. */
+    static final long WEIGHT_MAX = 4 << 20;
+
+    private static final long SMALL_WEIGHT = WEIGHT_MAX / 512;
+    private static final long LARGE_WEIGHT = WEIGHT_MAX / 2;
 
     /** Longer than a node that has a copy made tries to have the cluster agree to it. */
     private static final long AGREED_MILLIS_MAX = 60_000;
@@ -38,11 +46,11 @@ final class SegmentCopier {
     /**
      * How fast to copy.
      *
-     * @param pauseMillis the pause after each mebibyte
-     * @param progressed called after each mebibyte
+     * @param isThrottled whether the copy shares the limit of the {@link Throttle}
+     * @param progressed called after each read
      */
-    record Pace(long pauseMillis, Runnable progressed) {
-        static final Pace FULL = new Pace(0, () -> {});
+    record Pace(boolean isThrottled, Runnable progressed) {
+        static final Pace FULL = new Pace(false, () -> {});
     }
 
     /** One copy, which several may wait for, and how many entries are here. */
@@ -50,6 +58,7 @@ final class SegmentCopier {
 
     private final SegmentStore store;
     private final ReplicaLinks links;
+    private final Throttle throttle;
     private final Map<StoredSegment, Copying> running = new ConcurrentHashMap<>();
     private final Set<StoredSegment> removed = ConcurrentHashMap.newKeySet();
 
@@ -59,6 +68,19 @@ final class SegmentCopier {
     SegmentCopier(SegmentStore store, ReplicaLinks links) {
         this.store = store;
         this.links = links;
+        this.throttle = new Throttle(links.scheduler());
+    }
+
+    /**
+     * Estimates the memory that a copy of a sealed segment needs, so that 512 small ones or two
+     * large ones run at once. A segment without a recorded size counts as large.
+     */
+    static long weightOf(SegmentMetadata segment) {
+        return Math.max(SMALL_WEIGHT, Math.min(LARGE_WEIGHT, bytesOf(segment)));
+    }
+
+    private static long bytesOf(SegmentMetadata segment) {
+        return segment.size().map(SegmentSize::bytes).orElse(Long.MAX_VALUE);
     }
 
     /**
@@ -123,6 +145,15 @@ final class SegmentCopier {
     /** Whether the cluster may agree at any moment to count on this node's copy. */
     boolean isWanted(StoredSegment segment) {
         return wanted.containsKey(segment);
+    }
+
+    /** The segments for which {@link #isWanted} is true. */
+    List<StoredSegment> wanted() {
+        return List.copyOf(wanted.keySet());
+    }
+
+    boolean isCopying(StoredSegment segment) {
+        return running.containsKey(segment);
     }
 
     /** What is being copied at this moment. */
@@ -214,7 +245,8 @@ final class SegmentCopier {
                 .thenCompose(
                         found ->
                                 append(segment, has, count, found.result())
-                                        .thenCompose(next -> paused(next, pace))
+                                        .thenCompose(
+                                                next -> paused(next, bytesIn(found.result()), pace))
                                         .thenCompose(
                                                 next ->
                                                         copyFrom(
@@ -228,7 +260,7 @@ final class SegmentCopier {
     /** Completes with the first of those nodes that has read all entries of a segment. */
     CompletionStage<Integer> findWhole(
             StoredSegment segment, long count, List<Integer> nodes, Runnable progressed) {
-        var pace = new Pace(CHECK_PAUSE_MILLIS, progressed);
+        var pace = new Pace(true, progressed);
         return firstOf(nodes, node -> check(segment, 0, count, node, pace)).thenApply(Found::node);
     }
 
@@ -242,17 +274,33 @@ final class SegmentCopier {
         if (offset >= count) {
             return CompletableFuture.completedStage(null);
         }
-        CompletionStage<? extends List<?>> read =
+        CompletionStage<Piece> read =
                 node == links.self()
-                        ? store.replicas().raw(segment, offset, READ_BYTES)
-                        : entries(segment, offset, node);
+                        ? store.replicas()
+                                .raw(segment, offset, READ_BYTES)
+                                .thenApply(Piece::ofStored)
+                        : entries(segment, offset, node)
+                                .thenApply(entries -> new Piece(entries.size(), bytesIn(entries)));
         return read.thenCompose(
-                        entries ->
-                                entries.isEmpty()
+                        piece ->
+                                piece.count() == 0
                                         ? CompletableFuture.failedStage(
                                                 lacks(segment, offset, node))
-                                        : paused(offset + entries.size(), pace))
+                                        : paused(offset + piece.count(), piece.bytes(), pace))
                 .thenCompose(next -> check(segment, next, count, node, pace));
+    }
+
+    /** The size of what one read returned. */
+    private record Piece(int count, long bytes) {
+        static Piece ofStored(List<Entry> entries) {
+            return new Piece(
+                    entries.size(),
+                    entries.stream().mapToLong(entry -> entry.payload().remaining()).sum());
+        }
+    }
+
+    private static long bytesIn(List<Buffer> entries) {
+        return entries.stream().mapToLong(Buffer::length).sum();
     }
 
     private record Found<T>(int node, T result) {
@@ -286,11 +334,15 @@ final class SegmentCopier {
     }
 
     private CompletionStage<List<Buffer>> entries(StoredSegment segment, long offset, int from) {
+        boolean isSmall =
+                links.known(segment)
+                        .filter(known -> bytesOf(known) <= BulkSender.READ_BYTES_MAX)
+                        .isPresent();
+        int bytesMax = isSmall ? BulkSender.READ_BYTES_MAX : READ_BYTES;
         return links.ask(
                         from,
                         segment,
-                        new Command.Raw(
-                                segment.topic().name(), segment.number(), offset, READ_BYTES))
+                        new Command.Raw(segment.topic().name(), segment.number(), offset, bytesMax))
                 .thenApply(
                         reply -> {
                             if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
@@ -308,9 +360,11 @@ final class SegmentCopier {
         return new RefusedException(ErrorCode.NO_LEADER, why);
     }
 
-    private CompletionStage<Long> paused(long next, Pace pace) {
+    private CompletionStage<Long> paused(long next, long bytes, Pace pace) {
         pace.progressed().run();
-        return links.scheduler().delay(pace.pauseMillis()).thenApply(over -> next);
+        return pace.isThrottled()
+                ? throttle.after(bytes).thenApply(over -> next)
+                : CompletableFuture.completedStage(next);
     }
 
     private CompletionStage<Long> append(

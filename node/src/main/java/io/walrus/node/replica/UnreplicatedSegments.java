@@ -8,6 +8,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Ticker;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * once for each topic. Any thread; nothing blocks.
  */
 public final class UnreplicatedSegments {
-    private static final int ROLLOVERS_MAX = 16;
+    private static final int ROLLOVERS_MAX = 256;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -27,6 +28,7 @@ public final class UnreplicatedSegments {
     private final Rollover rollover;
     private final Set<String> due = ConcurrentHashMap.newKeySet();
     private final AtomicInteger rolling = new AtomicInteger();
+    private final Ticker ticker = new Ticker(this::proceed);
 
     public UnreplicatedSegments(
             LeaseHolder self, MetadataService metadata, SegmentStore store, Rollover rollover) {
@@ -46,14 +48,19 @@ public final class UnreplicatedSegments {
         for (String topic : change.topics().orElseGet(change.view().topics()::keySet)) {
             ledHere(change.view(), topic).ifPresent(segment -> due.add(topic));
         }
-        proceed();
+        ticker.tick();
+    }
+
+    /** Continues while segments wait for their rollover. */
+    public Ticker ticker() {
+        return ticker;
     }
 
     /** Starts the next few rollovers. A segment waits until its writer is open. */
-    public void proceed() {
+    private boolean proceed() {
         for (String topic : due) {
             if (rolling.get() >= ROLLOVERS_MAX) {
-                return;
+                return true;
             }
             Optional<StoredSegment> segment = ledHere(metadata.view(), topic);
             if (segment.isEmpty()) {
@@ -64,6 +71,7 @@ public final class UnreplicatedSegments {
                         .whenComplete((done, failure) -> rolling.decrementAndGet());
             }
         }
+        return !due.isEmpty();
     }
 
     private Optional<StoredSegment> ledHere(ClusterMetadata view, String name) {

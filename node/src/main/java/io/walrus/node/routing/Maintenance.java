@@ -95,9 +95,10 @@ public final class Maintenance {
 
         ticks.add(always(segments.retention()::tick));
 
-        ticks.add(always(copies.monitor()::tick));
+        ticks.add(copies.monitor().ticker());
+        monitors.add(always(copies.monitor()::monitor));
 
-        ticks.add(always(copies.unreplicated()::proceed));
+        ticks.add(copies.unreplicated().ticker());
 
         ticks.add(always(segments.transfer()::proceed));
 
@@ -142,6 +143,7 @@ public final class Maintenance {
         segments.removed().onChange(change);
         segments.transfer().onChange(change);
         copies.unreplicated().onChange(change);
+        copies.monitor().onChange(change);
         change.topics()
                 .ifPresentOrElse(
                         some -> {
@@ -189,7 +191,7 @@ public final class Maintenance {
         requests.cursors().forgetDeleted(view);
         segments.retention().monitor();
         requests.appends().forgetDeleted(view);
-        copies.monitor().monitor();
+
         requests.groups().monitor();
         segments.reconciler().rollOverStopped(view);
     }

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.task.SharedRounds;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,8 +31,16 @@ public final class ReplicaStore {
     private final Function<StoredTopic, CursorLog> cursors;
     private final DamageRecord damage;
     private final SealedProducers producers;
+    private final SharedSeals seals;
     private final Consumer<StoredSegment> whenDamaged;
     private final Map<StoredSegment, ReplicaWriter> writers = new ConcurrentHashMap<>();
+    private final SharedRounds<Void> syncs = new SharedRounds<>(this::syncNow);
+
+    /**
+     * Segments that were sealed without a stream. The metadata refuses new writes to them, also
+     * after a restart; this set refuses a write that had passed that check before the fence.
+     */
+    private final Set<StoredSegment> sealedEmpty = ConcurrentHashMap.newKeySet();
 
     /**
      * @param whenDamaged called each time a read finds damage
@@ -46,6 +56,7 @@ public final class ReplicaStore {
         this.wal = wal;
         this.workers = workers;
         this.producers = new SealedProducers(wal, this, workers);
+        this.seals = new SharedSeals(wal, workers);
     }
 
     /** The producers of the sealed segments on this node, including those that it led. */
@@ -55,7 +66,8 @@ public final class ReplicaStore {
 
     private ReplicaWriter writer(StoredSegment segment) {
         return writers.computeIfAbsent(
-                segment, one -> new ReplicaWriter(streamOf(one), wal, workers));
+                segment,
+                one -> new ReplicaWriter(streamOf(one), wal, workers, sealedEmpty.contains(one)));
     }
 
     /**
@@ -92,8 +104,14 @@ public final class ReplicaStore {
                 .moveCursor(() -> cursors.apply(segment.topic()).reach(segment.number(), place));
     }
 
-    /** Completes when all that is in the log is on disk, whatever the policy. */
+    /**
+     * Completes when all that is in the log is on disk, whatever the policy. Callers share syncs.
+     */
     public CompletionStage<Void> sync() {
+        return syncs.next();
+    }
+
+    private CompletionStage<Void> syncNow() {
         return onWorker(
                 () -> {
                     wal.sync();
@@ -197,28 +215,42 @@ public final class ReplicaStore {
 
     /**
      * Freezes a segment that has at least so many entries; on disk when it completes. More of them
-     * stay, because another recovery may have counted on them.
+     * stay, because another recovery may have counted on them. An empty segment gets no stream.
      */
     public CompletionStage<Void> seal(StoredSegment segment, long count) {
-        return onWorker(
-                () -> {
-                    String stream = streamOf(segment);
-                    wal.create(stream);
-                    if (wal.endOffset(stream) < count) {
-                        throw new SegmentStateException(
-                                "expected at least %d entries in %s, found %d"
-                                        .formatted(count, segment, wal.endOffset(stream)));
-                    }
-                    wal.seal(stream);
-                    if (damage.isBeingReplaced(segment)) {
-                        damage.forget(segment);
-                    }
-                    ReplicaWriter writer = writers.remove(segment);
-                    if (writer != null) {
-                        writer.producers().reportTo(producers, segment);
-                    }
-                    return null;
-                });
+        if (count == 0 && !isHeld(segment) && !damage.isDamaged(segment)) {
+            sealedEmpty.add(segment);
+            writers.remove(segment);
+            return CompletableFuture.completedStage(null);
+        }
+        long found = count(segment);
+        if (found < count) {
+            return CompletableFuture.failedStage(
+                    new SegmentStateException(
+                            "expected at least %d entries in %s, found %d"
+                                    .formatted(count, segment, found)));
+        }
+        CompletionStage<Void> exists =
+                isHeld(segment)
+                        ? CompletableFuture.completedStage(null)
+                        : CompletableFuture.runAsync(() -> wal.create(streamOf(segment)), workers);
+        return exists.thenCompose(created -> seals.seal(streamOf(segment)))
+                .thenRunAsync(() -> sealed(segment, count), workers);
+    }
+
+    private void sealed(StoredSegment segment, long count) {
+        // The stream may have been deleted and begun again while its seal was waiting.
+        if (count(segment) < count) {
+            throw new SegmentStateException(
+                    "%s was deleted while it was being sealed".formatted(segment));
+        }
+        if (damage.isBeingReplaced(segment)) {
+            damage.forget(segment);
+        }
+        ReplicaWriter writer = writers.remove(segment);
+        if (writer != null) {
+            writer.producers().reportTo(producers, segment);
+        }
     }
 
     /** Removes the entries of a segment from this node. */
@@ -226,6 +258,7 @@ public final class ReplicaStore {
         return onWorker(
                 () -> {
                     writers.remove(segment);
+                    sealedEmpty.remove(segment);
                     deleteStream(segment);
                     damage.forget(segment);
                     return null;
@@ -240,6 +273,7 @@ public final class ReplicaStore {
 
     void forget(StoredTopic topic) {
         damage.forget(topic);
+        sealedEmpty.removeIf(segment -> segment.topic().equals(topic));
         writers.keySet().removeIf(segment -> segment.topic().equals(topic));
     }
 

@@ -42,7 +42,8 @@ final class ReplicaWriter {
     private CompletionStage<Long> lastWrite;
     private CompletionStage<Void> lastMove = CompletableFuture.completedStage(null);
 
-    ReplicaWriter(String stream, Wal wal, Executor workers) {
+    ReplicaWriter(String stream, Wal wal, Executor workers, boolean isFenced) {
+        this.isFenced = isFenced;
         this.stream = stream;
         this.wal = wal;
         this.workers = workers;
@@ -178,7 +179,9 @@ final class ReplicaWriter {
             return written();
         }
         List<ByteBuffer> fresh = entries.subList(known, entries.size());
-        return appended(fresh, wal.appendBatchAsync(stream, fresh, appendedAt));
+        CompletionStage<Long> firstOffset = wal.appendBatchAsync(stream, fresh, appendedAt);
+        next = end;
+        return appended(fresh, firstOffset);
     }
 
     private CompletionStage<Long> appended(
@@ -190,12 +193,12 @@ final class ReplicaWriter {
         return lastWrite;
     }
 
+    /** Only the first append creates the stream, so a fence alone leaves nothing on the disk. */
     private long end() {
-        if (next < 0) {
-            wal.create(stream);
+        if (next < 0 && wal.exists(stream)) {
             next = wal.endOffset(stream);
         }
-        return next;
+        return Math.max(0, next);
     }
 
     private CompletionStage<Long> written() {

@@ -91,9 +91,9 @@ final class ReplicaRepairTest {
                             open.store(),
                             copier,
                             () -> Set.of(1, 2),
-                            () -> 0,
+                            new SystemScheduler("test-timer"),
                             new Stalls(new SystemScheduler("test-timer")))
-                    .monitor();
+                    .examine(metadata.view(), metadata.view().topics().values());
             Awaitility.await().until(() -> isHeld(number));
         }
     }

@@ -187,15 +187,17 @@ final class ReplicaRequestsTest {
     }
 
     private void repair() {
-        new ReplicaRepair(
+        var repair =
+                new ReplicaRepair(
                         SELF,
                         metadata,
                         open.store(),
                         copier,
                         () -> Set.of(1, 2, 3),
-                        System::nanoTime,
-                        new Stalls(scheduler))
-                .monitor();
+                        scheduler,
+                        new Stalls(scheduler));
+        repair.examine(metadata.view(), List.of(topic()));
+        repair.monitor();
         finishNewestFirst();
     }
 

@@ -1,0 +1,36 @@
+package io.walrus.node.replica;
+
+import io.walrus.node.task.Scheduler;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits background reads to 40 MiB a second in total, however many segments share them.
+ * Thread-safe; the lock guards the time.
+ */
+final class Throttle {
+
+    private static final long NANOS_PER_MEBIBYTE = 25_000_000;
+
+    private final Scheduler scheduler;
+
+    /** When all bytes so far will have been paid for. */
+    private long paidNanos;
+
+    Throttle(Scheduler scheduler) {
+        this.scheduler = scheduler;
+        this.paidNanos = scheduler.nanoTime();
+    }
+
+    /** Completes when the reader of these bytes may continue. A few bytes cause no pause. */
+    CompletionStage<Void> after(long bytes) {
+        return scheduler.delay(TimeUnit.NANOSECONDS.toMillis(charge(bytes)));
+    }
+
+    private synchronized long charge(long bytes) {
+        long now = scheduler.nanoTime();
+        long owedNanos = Math.max(0, paidNanos - now) + bytes * NANOS_PER_MEBIBYTE / (1 << 20);
+        paidNanos = now + owedNanos;
+        return owedNanos;
+    }
+}
