@@ -16,6 +16,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
@@ -25,7 +26,10 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -52,6 +56,7 @@ final class Node {
     private final List<Runnable> resets = new ArrayList<>();
     private final SortedMap<Long, Unanswered> unanswered = new TreeMap<>();
     private long requests;
+    private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
     private @Nullable DataPlane plane;
 
     private record Unanswered(Command command, long sinceMillis) {}
@@ -169,6 +174,9 @@ final class Node {
             answer.accept(new Reply.Json(new JsonObject(plane().survey().report()).encode()));
             return;
         }
+        if (isPeer) {
+            peerRequests.merge(command.verb(), 1, Integer::sum);
+        }
         long number = requests++;
         unanswered.put(number, new Unanswered(command, cluster.time.millis()));
         SessionlessRequests.dispatch(
@@ -187,12 +195,25 @@ final class Node {
                     if (unanswered.remove(number) == null) {
                         cluster.time.fail("node %d answered %s twice".formatted(id(), command));
                     }
-                    if (reply instanceof Reply.Err err && err.code() == ErrorCode.INTERNAL) {
+                    if (isInternalError(command, reply)) {
                         cluster.time.fail(
-                                "node %d answered %s with %s".formatted(id(), command, err));
+                                "node %d answered %s with %s".formatted(id(), command, reply));
                     }
                     answer.accept(reply);
                 });
+    }
+
+    private static boolean isInternalError(Command command, Reply reply) {
+        if (command instanceof Command.Bulk && reply instanceof Reply.Entries all) {
+            return all.entries().stream()
+                    .anyMatch(one -> one.toString().startsWith("ERR INTERNAL"));
+        }
+        return reply instanceof Reply.Err err && err.code() == ErrorCode.INTERNAL;
+    }
+
+    /** How many requests with these verbs other nodes have sent to this run. */
+    int peerRequests(Verb... verbs) {
+        return Arrays.stream(verbs).mapToInt(verb -> peerRequests.getOrDefault(verb, 0)).sum();
     }
 
     /** A request that was received before that time and is still not answered. */

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.walrus.it.history.Defect;
 import io.walrus.it.history.HistoryChecker;
 import io.walrus.it.history.Violation;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -15,13 +16,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One run: clients use a few topics while faults come and go. Then the faults stop, the cluster
- * must repair itself and serve everything, and the history checker judges what the clients saw.
+ * One run: clients use some topics while faults come and go. Then the faults stop, the cluster must
+ * repair itself and serve everything, and the history checker judges what the clients saw.
  */
 final class Simulation {
 
     private static final int FAULT_MILLIS = 15_000;
     private static final int DRAIN_MILLIS_MAX = 60_000;
+    private static final int QUIET_TOPICS = 20;
 
     /**
      * @param failures the broken promises; empty if the run passed
@@ -74,14 +76,10 @@ final class Simulation {
         cluster.start();
         convergence.await();
         useOrdinaryTopic();
-        useTopicWithRetention();
-        // Runs without records stay below feature level 6.
-        boolean hasRecords = time.chance(0.6);
-        if (hasRecords) {
-            usePartitionedTopic();
-        }
-        if (!hasRecords || time.chance(0.4)) {
-            useTopicThatIsRecreated();
+        if (time.chance(0.3)) {
+            useManyQuietTopics();
+        } else {
+            useFewBusyTopics();
         }
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
@@ -129,6 +127,52 @@ final class Simulation {
         clients.repeat(500, group::work);
         groups.add(group);
         return group;
+    }
+
+    private void useFewBusyTopics() {
+        useTopicWithRetention();
+        // Runs without records may stay below feature level 6.
+        boolean hasRecords = time.chance(0.6);
+        if (hasRecords) {
+            usePartitionedTopic();
+        }
+        if (!hasRecords || time.chance(0.4)) {
+            useTopicThatIsRecreated();
+        }
+    }
+
+    /**
+     * A failure interrupts many segments at once, and finds others that were never used. The
+     * cluster moves to feature level 7 before or during the faults.
+     */
+    private void useManyQuietTopics() {
+        List<TopicClients> quiet = new ArrayList<>();
+        for (int number = 0; number < QUIET_TOPICS; number++) {
+            var topic = new TopicClients(clients, "quiet-" + number);
+            clients.insist(new Command.Register(topic.topic));
+            if (time.chance(0.7)) {
+                clients.await(topic.append());
+            }
+            quiet.add(topic);
+        }
+        topics.addAll(quiet);
+        clients.repeat(400, () -> time.oneOf(quiet).append());
+        clients.repeat(400, () -> time.oneOf(quiet).get());
+        clients.repeat(1_000, () -> time.oneOf(quiet).appendOnce());
+        clients.repeat(3_000, () -> time.oneOf(quiet).roll());
+        time.afterMillis(time.chance(0.7) ? 0 : time.between(0, FAULT_MILLIS), this::useBatches);
+    }
+
+    private void useBatches() {
+        if (cluster.consensus.state().featureLevel() < FeatureLevel.BATCHES) {
+            cluster.consensus
+                    .leader()
+                    .ifPresent(
+                            leader ->
+                                    leader.process.run(
+                                            () -> FeatureLevel.use(leader, FeatureLevel.BATCHES)));
+            time.afterMillis(500, this::useBatches);
+        }
     }
 
     private void useOrdinaryTopic() {

@@ -134,6 +134,14 @@ public final class Replication implements Replicas {
         return set == null ? List.of() : set.lagging();
     }
 
+    /** The open segments of this node in which a follower lags. */
+    public List<StoredSegment> laggingSegments() {
+        return open.entrySet().stream()
+                .filter(led -> !led.getValue().lagging().isEmpty())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     /** The segments of which this node's copy is known to be damaged. */
     List<StoredSegment> damaged() {
         return store.replicas().damaged();

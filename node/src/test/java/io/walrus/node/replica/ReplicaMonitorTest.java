@@ -136,6 +136,8 @@ final class ReplicaMonitorTest {
         tickFor(60);
 
         assertThat(metadata.proposed()).isEmpty();
+        assertThat(replication.takeBusy()).as("segments that are still watched").isEmpty();
+        assertThat(monitor.tick()).as("needs another tick").isFalse();
     }
 
     @Test

@@ -108,10 +108,25 @@ final class ReplicaRequestsTest {
         have("a", "b");
         var sealed = replicas.seal(segment, 2).toCompletableFuture();
         work.removeLast().run();
+        work.removeLast().run();
         assertThat(sealed).isCompleted();
         finishNewestFirst();
         assertThat(fenced().getLong("count")).isOne();
         assertThat(fenced().getBoolean("isSealed")).isFalse();
+    }
+
+    @Test
+    void segmentWithoutEntriesGetsNoStreamAndStaysFenced() {
+        fence();
+        finishNewestFirst();
+        assertThat(fenced().getLong("count")).isZero();
+        assertThat(copy(0)).isInstanceOf(Reply.Ok.class);
+
+        var late = replicas.store(segment, 0, List.of(ByteBuffer.allocate(2)), Instant.EPOCH);
+        finishNewestFirst();
+
+        assertThat(late).isCompletedExceptionally();
+        assertThat(replicas.isHeld(segment)).isFalse();
     }
 
     @Test

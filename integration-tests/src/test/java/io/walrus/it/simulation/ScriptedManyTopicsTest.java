@@ -1,0 +1,100 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** One node of three fails and returns while the cluster has many small topics. */
+final class ScriptedManyTopicsTest {
+
+    private static final List<String> TOPICS =
+            IntStream.range(0, 300).mapToObj(number -> "topic-" + number).toList();
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @Test
+    void segmentsAreRecoveredAndRepairedWithFewRequests() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    FeatureLevel.use(
+                            script.cluster.consensus.leader().orElseThrow(), FeatureLevel.BATCHES);
+                    time.runFor(200);
+                    askAll(script, Command.Register::new);
+                    askAll(script, topic -> new Command.Append(topic, Buffer.buffer(topic)));
+                    time.runFor(200);
+                    Machine victim = script.cluster.machine(3);
+                    long interrupted =
+                            segments(script)
+                                    .filter(segment -> segment.leaderNode() == victim.id)
+                                    .count();
+                    assertThat(interrupted).isGreaterThan(TOPICS.size() / 4);
+
+                    victim.kill();
+                    time.runFor(3_500);
+
+                    assertThat(segments(script))
+                            .noneMatch(segment -> segment.state() == SegmentState.SEALING);
+                    int forRecovery = requests(script);
+                    assertThat(forRecovery)
+                            .as("requests for %d segments", interrupted)
+                            .isLessThan((int) interrupted / 2);
+                    assertThat(askAll(script, Command.Get::new))
+                            .isEqualTo(
+                                    TOPICS.stream()
+                                            .map(topic -> new Reply.OkPayload(Buffer.buffer(topic)))
+                                            .toList());
+
+                    victim.start();
+                    time.runUntil(() -> victim.listening().isPresent(), 5_000);
+                    time.runFor(700);
+
+                    ClusterMetadata state = script.cluster.consensus.state();
+                    assertThat(segments(script).filter(segment -> segment.count().orElse(0) > 0))
+                            .hasSizeGreaterThan(TOPICS.size() / 4)
+                            .allMatch(segment -> segment.holders(state).size() == 3);
+                    assertThat(requests(script) - forRecovery).isLessThan((int) interrupted / 2);
+                    new Convergence(script.cluster).await();
+                });
+    }
+
+    private static List<Reply> askAll(Script script, Function<String, Command> request) {
+        List<Future<Reply>> replies =
+                TOPICS.stream()
+                        .map(
+                                topic ->
+                                        script.clients
+                                                .connect(script.cluster.machine(1))
+                                                .send(request.apply(topic)))
+                        .toList();
+        List<Reply> all = replies.stream().map(script.clients::await).toList();
+        assertThat(all).noneMatch(Reply.Err.class::isInstance);
+        return all;
+    }
+
+    private static Stream<SegmentMetadata> segments(Script script) {
+        return script.cluster.consensus.state().topics().values().stream()
+                .flatMap(topic -> topic.segments().stream());
+    }
+
+    private static int requests(Script script) {
+        return script.cluster.serving().stream()
+                .mapToInt(node -> node.peerRequests(Verb.FENCE, Verb.COPY, Verb.RAW, Verb.BULK))
+                .sum();
+    }
+}

@@ -1,0 +1,187 @@
+package io.walrus.node.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.storage.OpenStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Stalls;
+import io.walrus.protocol.BulkFormat;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Node 1 has work for many segments. The test decides when and how node 2 answers. */
+final class ManySegmentsTest {
+
+    private record Sent(Command command, Promise<Reply> reply) {}
+
+    private final FakeMetadata metadata = new FakeMetadata();
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private final List<Sent> sent = new ArrayList<>();
+    private final ReplicaLinks.Sender sender =
+            new BulkSender(metadata, (node, one) -> send(one), (node, verb, many) -> send(many));
+    private final ReplicaLinks links = new ReplicaLinks(1, metadata, scheduler, sender, sender);
+
+    @BeforeEach
+    void threeNodes() {
+        metadata.apply(new MetadataCommand.FoundCluster("cluster", 3, 2));
+        for (int id = 1; id <= 3; id++) {
+            var node = new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1);
+            metadata.apply(new MetadataCommand.RegisterNode(node, ""));
+        }
+    }
+
+    @Test
+    void requestsAreSentSeparatelyBelowLevelSeven() {
+        copyAll(100, new AtomicBoolean());
+
+        assertThat(sent).hasSize(100).noneMatch(one -> one.command() instanceof Command.Bulk);
+    }
+
+    @Test
+    void waitingRequestsShareOneAndAReplyThatDidNotFitIsRequestedAgain() {
+        metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES));
+        List<CompletableFuture<Reply>> replies = copyAll(4, new AtomicBoolean());
+        sent.get(0).reply().complete(Reply.ok());
+        assertThat(sent).hasSize(3);
+
+        sent.get(2)
+                .reply()
+                .complete(
+                        new Reply.Entries(
+                                List.of(Buffer.buffer(), BulkFormat.entryOf(Reply.ok()))));
+
+        assertThat(replies)
+                .extracting(CompletableFuture::isDone)
+                .containsExactly(true, false, false, true);
+        assertThat(sent.get(3).command().unpinned()).isEqualTo(new Command.Copy("t2", 1, 1, 1));
+    }
+
+    @Test
+    void deadNodeGetsOneRequestAtATimeAndAllOfThemWhenItReturns() {
+        List<CompletableFuture<Reply>> replies = copyAll(100, new AtomicBoolean());
+        for (int round = 0; round < 10; round++) {
+            failAll();
+            scheduler.advance(200);
+            assertThat(sent).hasSize(1);
+        }
+
+        while (!sent.isEmpty()) {
+            sent.remove(0).reply().complete(Reply.ok());
+        }
+
+        assertThat(replies).allMatch(reply -> Reply.ok().equals(reply.getNow(null)));
+    }
+
+    @Test
+    void requestsThatAreNoLongerNeededLeaveNoTimer() {
+        var isOver = new AtomicBoolean();
+        List<CompletableFuture<Reply>> replies = copyAll(100, isOver);
+        failAll();
+
+        isOver.set(true);
+        scheduler.advance(200);
+
+        assertThat(replies).allMatch(CompletableFuture::isCancelled);
+        assertThat(sent).isEmpty();
+        assertThat(scheduler.isIdle()).isTrue();
+    }
+
+    @Test
+    void topicWithAWaitingClientIsRecoveredBeforeTheQueuedOnes(@TempDir Path dir) {
+        List<String> fenced = new ArrayList<>();
+        links.answerHere((fence, answer) -> fenced.add(fence.topic()));
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            var recoveries =
+                    new Recoveries(
+                            metadata,
+                            links,
+                            open.store(),
+                            () -> Set.of(1, 2),
+                            new Stalls(scheduler));
+            int count = Recoveries.RUNS_MAX + 10;
+            IntStream.range(0, count).forEach(number -> recoveries.add(interrupted("t" + number)));
+            assertThat(fenced).hasSize(Recoveries.RUNS_MAX);
+
+            recoveries.hurry("t" + (count - 1));
+            assertThat(fenced).hasSize(Recoveries.RUNS_MAX + 1).endsWith("t" + (count - 1));
+
+            scheduler.advance(1_100);
+            assertThat(fenced).as("stuck recoveries do not block the rest").hasSize(count);
+        }
+    }
+
+    @Test
+    void throttleCountsBytesAndNotSegments() {
+        var throttle = new Throttle(scheduler);
+        for (int segment = 0; segment < 100; segment++) {
+            assertThat(throttle.after(100)).isCompleted();
+        }
+        throttle.after(20 << 20);
+        CompletableFuture<Void> second = throttle.after(20 << 20).toCompletableFuture();
+
+        scheduler.advance(990);
+        assertThat(second).isNotDone();
+        scheduler.advance(20);
+        assertThat(second).isCompleted();
+    }
+
+    private TopicMetadata interrupted(String name) {
+        metadata.apply(new MetadataCommand.CreateTopic(name, new Placement(3, List.of(3, 1, 2))));
+        TopicMetadata topic = metadata.view().topic(name).orElseThrow();
+        metadata.apply(
+                new MetadataCommand.BeginSeal(
+                        StoredSegment.of(topic, 1).id(),
+                        topic.lastSegment().epoch(),
+                        Optional.of(new Placement(1, List.of(1, 2)))));
+        return metadata.view().topic(name).orElseThrow();
+    }
+
+    private List<CompletableFuture<Reply>> copyAll(int count, AtomicBoolean isOver) {
+        return IntStream.range(0, count)
+                .mapToObj(number -> new StoredTopic("t" + number, 1))
+                .map(
+                        topic ->
+                                links.askUntil(
+                                                2,
+                                                topic.segment(1),
+                                                new Command.Copy(topic.name(), 1, 1, 1),
+                                                isOver::get,
+                                                failure -> {})
+                                        .toCompletableFuture())
+                .toList();
+    }
+
+    private void failAll() {
+        while (!sent.isEmpty()) {
+            sent.remove(0).reply().fail("connection refused");
+        }
+    }
+
+    private Future<Reply> send(Command command) {
+        var one = new Sent(command, Promise.promise());
+        sent.add(one);
+        return one.reply().future();
+    }
+}
