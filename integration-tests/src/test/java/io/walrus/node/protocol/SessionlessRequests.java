@@ -21,7 +21,12 @@ public final class SessionlessRequests {
     public static void dispatch(
             Router router, Command command, boolean isPeer, Consumer<Reply> answer) {
         if (command.verb().group() == Verb.Group.APPEND) {
-            new AppendBatcher(router, isPeer, (index, reply) -> answer.accept(reply), Runnable::run)
+            new AppendBatcher(
+                            router,
+                            isPeer,
+                            false,
+                            (index, reply) -> answer.accept(reply),
+                            Runnable::run)
                     .start(List.of(command));
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(

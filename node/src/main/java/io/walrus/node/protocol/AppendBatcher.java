@@ -21,6 +21,7 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,32 +64,40 @@ final class AppendBatcher {
     private final boolean isPeer;
     private final RequestDispatcher.Settle settle;
     private final Consumer<Runnable> onLoop;
+    private final boolean ownsBuffers;
     private final Map<Destination, Batch> open = new LinkedHashMap<>();
+    private List<Request> requests = List.of();
 
+    /** The open batch that got the last entry, which is usually the right one for the next. */
+    private @Nullable Batch last;
+
+    /**
+     * @param ownsBuffers whether the payloads are slices of a socket read. They are then stored
+     *     from there, and the parsed bytes in front of each are overwritten
+     */
     AppendBatcher(
             Router router,
             boolean isPeer,
+            boolean ownsBuffers,
             RequestDispatcher.Settle settle,
             Consumer<Runnable> onLoop) {
         this.router = router;
         this.isPeer = isPeer;
+        this.ownsBuffers = ownsBuffers;
         this.settle = settle;
         this.onLoop = onLoop;
     }
 
     void start(List<Request> requests) {
+        this.requests = requests;
         for (int i = 0; i < requests.size(); i++) {
             Request request = requests.get(i);
             if (request instanceof Command.Put put) {
-                add(Destination.of(put.topic(), 0), put.payload(), Verb.PUT, i);
+                add(batchFor(put.topic(), 0), put.payload(), i);
             } else if (request instanceof Command.Append append) {
-                add(Destination.of(append.topic(), 0), append.payload(), Verb.APPEND, i);
+                add(batchFor(append.topic(), 0), append.payload(), i);
             } else if (request instanceof Command.AppendTo append) {
-                add(
-                        Destination.of(append.topic(), append.segment()),
-                        append.payload(),
-                        Verb.APPENDTO,
-                        i);
+                add(batchFor(append.topic(), append.segment()), append.payload(), i);
             } else if (request instanceof Command.AppendBatch batch) {
                 sendAtomic(Destination.of(batch.topic(), 0), Verb.APPENDB, -1, batch.entries(), i);
             } else if (request instanceof Command.BatchTo batch) {
@@ -125,28 +134,62 @@ final class AppendBatcher {
             sendAtomic(to, Verb.APPENDP, numbered.sequence(), numbered.entries(), index);
             return;
         }
-        Batch before = open.get(to);
-        if (before != null && before.sequence + before.payloads.size() != numbered.sequence()) {
-            open.remove(to).send();
-            before = null;
+        Batch batch = open.get(to);
+        if (batch != null && batch.sequence + batch.payloads.size() != numbered.sequence()) {
+            send(batch);
+            batch = null;
         }
-        if (before == null) {
-            open.put(to, new Batch(to, numbered.sequence()));
+        if (batch == null) {
+            batch = new Batch(to, numbered.sequence());
+            open.put(to, batch);
         }
-        add(to, numbered.entries().get(0), Verb.APPENDP, index);
+        add(batch, numbered.entries().get(0), index);
     }
 
-    private void add(Destination to, Buffer payload, Verb verb, int index) {
-        Batch batch = open.computeIfAbsent(to, there -> new Batch(there, -1));
-        batch.add(Payloads.copyOf(payload), index, verb);
-        if (batch.payloads.size() == ENTRIES_MAX) {
-            open.remove(to).send();
+    /** The open batch for entries without numbers. */
+    private Batch batchFor(String topic, int segment) {
+        if (last == null || last.to.segment() != segment || !last.to.topic().equals(topic)) {
+            last = open.computeIfAbsent(Destination.of(topic, segment), to -> new Batch(to, -1));
         }
+        return last;
+    }
+
+    private void add(Batch batch, Buffer payload, int index) {
+        batch.add(stored(payload, batch.sequence >= 0, true), index);
+        if (batch.payloads.size() == ENTRIES_MAX) {
+            send(batch);
+        }
+    }
+
+    /**
+     * A space or a length precedes every payload, which is enough for the header of an entry
+     * without a number. The longer header fits only where the words of the request precede the
+     * payload.
+     */
+    private ByteBuffer stored(Buffer payload, boolean isNumbered, boolean isFirst) {
+        return !ownsBuffers || (isNumbered && !isFirst)
+                ? Payloads.copyOf(payload)
+                : Payloads.inPlace(payload, isNumbered ? Payloads.ROOM_BYTES : 1);
+    }
+
+    private List<ByteBuffer> stored(List<Buffer> payloads, boolean isNumbered) {
+        var all = new ArrayList<ByteBuffer>(payloads.size());
+        for (Buffer payload : payloads) {
+            all.add(stored(payload, isNumbered, all.isEmpty()));
+        }
+        return all;
+    }
+
+    private void send(Batch batch) {
+        open.remove(batch.to);
+        last = null;
+        batch.send();
     }
 
     private void sendAll() {
         open.values().forEach(Batch::send);
         open.clear();
+        last = null;
     }
 
     /** Sends the entries of one request, which stay together, behind those that came before it. */
@@ -156,7 +199,7 @@ final class AppendBatcher {
         sendWhole(
                 to.topic(),
                 verb,
-                request(to, sequence, payloads.stream().map(Payloads::copyOf).toList(), true),
+                request(to, sequence, stored(payloads, sequence >= 0), true),
                 index);
     }
 
@@ -166,7 +209,7 @@ final class AppendBatcher {
                 append.producer() == 0
                         ? ProducerSequence.NONE
                         : new ProducerSequence(append.producer(), append.sequence());
-        List<ByteBuffer> records = append.entries().stream().map(Payloads::copyOf).toList();
+        List<ByteBuffer> records = stored(append.entries(), !first.isNone());
         sendWhole(
                 append.topic(),
                 Verb.APPENDR,
@@ -241,9 +284,10 @@ final class AppendBatcher {
         /** The first one's number, if they are numbered. */
         private final long sequence;
 
-        private final List<ByteBuffer> payloads = new ArrayList<>();
-        private final List<Integer> indexes = new ArrayList<>();
-        private final List<Verb> verbs = new ArrayList<>();
+        private final List<ByteBuffer> payloads = new ArrayList<>(1);
+
+        /** The index of each payload's request. */
+        private int[] indexes = new int[1];
 
         /** How many have their result; used on the event loop only. */
         private int settled;
@@ -253,10 +297,12 @@ final class AppendBatcher {
             this.sequence = sequence;
         }
 
-        void add(ByteBuffer payload, int index, Verb verb) {
+        void add(ByteBuffer payload, int index) {
+            if (payloads.size() == indexes.length) {
+                indexes = Arrays.copyOf(indexes, 4 * indexes.length);
+            }
+            indexes[payloads.size()] = index;
             payloads.add(payload);
-            indexes.add(index);
-            verbs.add(verb);
         }
 
         void send() {
@@ -264,7 +310,11 @@ final class AppendBatcher {
                     to.topic(),
                     refusal ->
                             onLoop.accept(
-                                    () -> indexes.forEach(index -> settle.settle(index, refusal))),
+                                    () ->
+                                            Arrays.stream(indexes, 0, payloads.size())
+                                                    .forEach(
+                                                            index ->
+                                                                    settle.settle(index, refusal))),
                     partitions -> {
                         if (partitions > 1) {
                             spread(partitions);
@@ -279,9 +329,10 @@ final class AppendBatcher {
             int withoutKey = -1;
             var batches = new TreeMap<Integer, Batch>();
             for (int i = 0; i < payloads.size(); i++) {
-                int index = indexes.get(i);
-                if (verbs.get(i) != Verb.PUT) {
-                    Reply refusal = Partition.refusal(verbs.get(i), to.topic(), partitions);
+                int index = indexes[i];
+                Verb verb = ((Command) requests.get(index)).verb();
+                if (verb != Verb.PUT) {
+                    Reply refusal = Partition.refusal(verb, to.topic(), partitions);
                     onLoop.accept(() -> settle.settle(index, refusal));
                     continue;
                 }
@@ -297,7 +348,7 @@ final class AppendBatcher {
                                                         new Partition(to.topic(), partition)
                                                                 .storedName()),
                                                 -1))
-                        .add(payloads.get(i), index, Verb.PUT);
+                        .add(payloads.get(i), index);
             }
             batches.values().forEach(Batch::sendToPartition);
         }
@@ -311,8 +362,9 @@ final class AppendBatcher {
 
         private void settleNext(int count, AppendResult result) {
             for (int i = 0; i < count; i++) {
-                int at = settled++;
-                settle.settle(indexes.get(at), replyOf(result, i, verbs.get(at) != Verb.PUT));
+                int index = indexes[settled++];
+                settle.settle(
+                        index, replyOf(result, i, !(requests.get(index) instanceof Command.Put)));
             }
         }
     }

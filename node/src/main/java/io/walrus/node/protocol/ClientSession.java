@@ -40,6 +40,9 @@ final class ClientSession {
 
     private static final int PROGRESS_BYTES_MIN = 64 << 10;
 
+    /** Enough for the frame of a reply without its entries, unless it is an error. */
+    private static final int REPLY_BYTES = 24;
+
     private final NetSocket socket;
     private final NettyChannel channel;
     private final Context context;
@@ -49,6 +52,8 @@ final class ClientSession {
     private final ConnectionCounts counts;
     private final RequestDispatcher dispatcher;
     private final ProtocolOptions options;
+    private final Runnable whenActive;
+    private final Runnable afterSettling = this::afterSettling;
     private final Handler<Void> flushLater = ignored -> afterSettling();
 
     /** The batches that have started and whose replies are not written yet, in order. */
@@ -80,6 +85,7 @@ final class ClientSession {
     private boolean paused;
     private boolean closing;
     private boolean isPeer;
+    private boolean isActive;
 
     private long lastRequestNanos;
     private long partialSinceNanos;
@@ -92,6 +98,9 @@ final class ClientSession {
     private long progressBytes;
     private long progressNanos;
 
+    /**
+     * @param whenActive asks for periodic checks, which may end once {@link #rest} returns true
+     */
     ClientSession(
             NetSocket socket,
             Context context,
@@ -99,7 +108,9 @@ final class ClientSession {
             ProtocolOptions options,
             NodeMemory memory,
             ConnectionCounts counts,
+            Runnable whenActive,
             long nowNanos) {
+        this.whenActive = whenActive;
         this.socket = socket;
         this.channel = new NettyChannel(socket);
         this.context = context;
@@ -178,8 +189,7 @@ final class ClientSession {
             runningGroup = batch.group;
             hasShortReplies = batch.hasShortReplies();
             running++;
-            dispatcher.start(
-                    batch, (index, reply) -> settle(batch, index, reply), this::afterSettling);
+            dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
             if (batch.isSettled()) {
                 flushIfLarge();
             }
@@ -271,7 +281,8 @@ final class ClientSession {
         }
         long readyBytes = unanswered.element().readyReplyBytes();
         long writtenReplyBytes = 0;
-        Buffer out = Buffer.buffer((int) readyBytes + (hasShortReplies ? 32 : 256));
+        Buffer out =
+                Buffer.buffer((int) readyBytes + REPLY_BYTES * unanswered.element().readyCount());
         boolean last = false;
         RequestBatch batch;
         while (!last && (batch = unanswered.peek()) != null) {
@@ -307,6 +318,12 @@ final class ClientSession {
     }
 
     private void applyPressure() {
+        if (!isActive) {
+            isActive = true;
+            // The time without checks does not count as a stall.
+            hasFinishedFrame = true;
+            whenActive.run();
+        }
         if (intake.isOverflowing()) {
             isShed = true;
             intake.close();
@@ -399,6 +416,18 @@ final class ClientSession {
             closeAbruptly();
         }
         return true;
+    }
+
+    /** Returns whether no limit other than the idle timeout can expire before the next activity. */
+    boolean rest() {
+        isActive =
+                !closing
+                        && (paused
+                                || unsentBytes > 0
+                                || intake.pendingBytes() > 0
+                                || isWaitingForClient()
+                                || requestMemoryBytes > RequestBatch.SMALL_BYTES_MAX);
+        return !isActive;
     }
 
     private boolean hasStalled(long nowNanos) {

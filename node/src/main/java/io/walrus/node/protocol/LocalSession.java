@@ -81,7 +81,8 @@ final class LocalSession {
                                                     : new RequestDispatcher(
                                                             context,
                                                             opened.result(),
-                                                            new AccessGate(AccessRules::open));
+                                                            new AccessGate(AccessRules::open),
+                                                            false);
                                     takeArrived();
                                 }));
     }

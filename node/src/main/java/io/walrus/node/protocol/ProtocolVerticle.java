@@ -30,6 +30,8 @@ public final class ProtocolVerticle extends VerticleBase {
 
     private static final System.Logger LOG = System.getLogger(ProtocolVerticle.class.getName());
     private static final long CHECKS_PER_LIMIT = 4;
+    private static final long CHECKS_PER_IDLE_LIMIT = 16;
+    private static final long NO_TIMER = -1;
 
     private final ProtocolOptions options;
     private final int port;
@@ -39,6 +41,12 @@ public final class ProtocolVerticle extends VerticleBase {
     private final LongSupplier clockNanos;
     private final Set<ClientSession> sessions = new HashSet<>();
     private NetServer server;
+
+    /** The timer of the next check, or {@link #NO_TIMER}. */
+    private long timerId = NO_TIMER;
+
+    /** Whether that check is due within {@link #checkMillis}. */
+    private boolean isCheckSoon;
 
     /**
      * @param port the port to share
@@ -63,7 +71,7 @@ public final class ProtocolVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        vertx.setPeriodic(checkMillis(), tick -> checkTimes());
+
         server = vertx.createNetServer(serverOptions());
         return server.connectHandler(this::serve).listen();
     }
@@ -103,7 +111,24 @@ public final class ProtocolVerticle extends VerticleBase {
         return Math.max(1, Math.min(ClientSession.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
     }
 
+    private void checkSoon() {
+        if (!isCheckSoon) {
+            isCheckSoon = true;
+            checkAfter(checkMillis());
+        }
+    }
+
+    private void checkAfter(long millis) {
+        if (timerId != NO_TIMER) {
+            vertx.cancelTimer(timerId);
+        }
+        timerId = vertx.setTimer(millis, due -> checkTimes());
+    }
+
+    /** Runs often while a connection is active, and otherwise only for the idle timeout. */
     private void checkTimes() {
+        timerId = NO_TIMER;
+        isCheckSoon = false;
         long now = clockNanos.getAsLong();
         int evicted = 0;
         for (ClientSession session : sessions) {
@@ -113,6 +138,12 @@ public final class ProtocolVerticle extends VerticleBase {
                 counts.late();
                 evicted++;
             }
+            if (!session.rest()) {
+                checkSoon();
+            }
+        }
+        if (!isCheckSoon && options.idleMillis() > 0 && !sessions.isEmpty()) {
+            checkAfter(Math.max(checkMillis(), options.idleMillis() / CHECKS_PER_IDLE_LIMIT));
         }
         if (evicted > 0) {
             LOG.log(
@@ -142,12 +173,15 @@ public final class ProtocolVerticle extends VerticleBase {
                 new ClientSession(
                         socket,
                         context,
-                        new RequestDispatcher(context, services, new AccessGate(services.access())),
+                        new RequestDispatcher(
+                                context, services, new AccessGate(services.access()), true),
                         options,
                         services.memory(),
                         counts,
+                        this::checkSoon,
                         clockNanos.getAsLong());
         sessions.add(session);
+        checkSoon();
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));
         socket.drainHandler(drained -> session.onDrain());
         socket.exceptionHandler(

@@ -54,7 +54,10 @@ final class RequestBatch {
         long sum = 0;
         int count = 0;
         for (Request request : requests) {
-            if (request instanceof Command command) {
+            if (request instanceof Command.Put put) {
+                count++;
+                sum += put.payload().length();
+            } else if (request instanceof Command command) {
                 List<Buffer> payloads = command.entries();
                 count += payloads.size();
                 for (int i = 0; i < payloads.size(); i++) {
@@ -71,7 +74,7 @@ final class RequestBatch {
         if (requests.size() == 1) {
             return List.of(new RequestBatch(groupOf(requests.get(0)), requests));
         }
-        var batches = new ArrayList<RequestBatch>();
+        var batches = new ArrayList<RequestBatch>(2);
         int from = 0;
         while (from < requests.size()) {
             Verb.Group group = groupOf(requests.get(from));
@@ -82,20 +85,25 @@ final class RequestBatch {
                     && !readsWhatIsAwaited(requests.get(to - 1), requests.get(to))) {
                 to++;
             }
-            batches.add(
-                    new RequestBatch(
-                            group,
-                            to - from == requests.size()
-                                    ? requests
-                                    : List.copyOf(requests.subList(from, to))));
+            batches.add(new RequestBatch(group, part(requests, from, to)));
             from = to;
         }
         return batches;
     }
 
+    private static List<Request> part(List<Request> requests, int from, int to) {
+        if (to - from == requests.size()) {
+            return requests;
+        }
+        return to - from == 1
+                ? List.of(requests.get(from))
+                : List.copyOf(requests.subList(from, to));
+    }
+
     /** Such a READ starts when its WAIT is over, so that a consumer needs one round trip. */
     private static boolean readsWhatIsAwaited(Request before, Request request) {
-        return unpinned(before) instanceof Command.Wait wait
+        return !(before instanceof Command.Put)
+                && unpinned(before) instanceof Command.Wait wait
                 && unpinned(request) instanceof Command.Read read
                 && wait.topic().equals(read.topic())
                 && wait.segment() == read.segment()
@@ -148,7 +156,8 @@ final class RequestBatch {
     }
 
     boolean hasOnlyLongPolls() {
-        return isAtLongPoll() && requests.stream().allMatch(RequestBatch::isLongPoll);
+        return isAtLongPoll()
+                && (size() == 1 || requests.stream().allMatch(RequestBatch::isLongPoll));
     }
 
     private static boolean isLongPoll(Request request) {
@@ -181,6 +190,10 @@ final class RequestBatch {
     }
 
     private static Verb.Group groupOf(Request request) {
+        // Each request is classified, and a check of its class is cheaper than one of an interface.
+        if (request instanceof Command.Put) {
+            return Verb.Group.APPEND;
+        }
         return request instanceof Command command ? command.verb().group() : Verb.Group.READ_ONLY;
     }
 
@@ -199,6 +212,11 @@ final class RequestBatch {
     /** Whether the next reply can be written. */
     boolean hasReady() {
         return written < replies.length && replies[written] != null;
+    }
+
+    /** An upper bound for the number of replies that can be written now. */
+    int readyCount() {
+        return settled - written;
     }
 
     /** The memory of the replies that can be written now. */

@@ -41,6 +41,7 @@ final class RequestDispatcher {
     private final Router router;
     private final NodeReports reports;
     private final ReplyAccount replies;
+    private final boolean ownsBuffers;
     private Runnable whenPeer = () -> {};
 
     /** The connection introduced itself as another node's; touched on the event loop only. */
@@ -57,7 +58,15 @@ final class RequestDispatcher {
     /** The connection is closed. Read by the threads that work on its requests. */
     private volatile boolean isLeft;
 
-    RequestDispatcher(Context context, ProtocolVerticle.Services services, AccessGate gate) {
+    /**
+     * @param ownsBuffers whether payloads are slices of socket reads, which nobody else uses
+     */
+    RequestDispatcher(
+            Context context,
+            ProtocolVerticle.Services services,
+            AccessGate gate,
+            boolean ownsBuffers) {
+        this.ownsBuffers = ownsBuffers;
         this.replies = new ReplyAccount(services.memory().budget(NodeMemory.Use.REPLIES));
         this.context = context;
         this.services = services;
@@ -103,8 +112,16 @@ final class RequestDispatcher {
     }
 
     private boolean isAllowed(RequestBatch batch) {
+        String allowedTopic = null;
         for (int i = 0; i < batch.size(); i++) {
-            if (refusal(batch.requests.get(i)).isPresent()) {
+            Request request = batch.requests.get(i);
+            if (request instanceof Command.Put put) {
+                if (put.topic().equals(allowedTopic)) {
+                    continue;
+                }
+                allowedTopic = put.topic();
+            }
+            if (refusal(request).isPresent()) {
                 return false;
             }
         }
@@ -174,13 +191,13 @@ final class RequestDispatcher {
     private void begin(
             Verb.Group group, List<Request> requests, Settle settle, Runnable afterwards) {
         if (group == Verb.Group.APPEND) {
-            new AppendBatcher(router, isPeer, settle, work -> hop(work, afterwards))
+            new AppendBatcher(router, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
                     .start(requests);
             return;
         }
         if (group == Verb.Group.SHARED_CURSOR && !isPeer) {
             router.askInOrder(
-                    requests.stream().map(Command.OnTopic.class::cast).toList(),
+                    onTopics(requests),
                     () -> !isLeft,
                     (reply, index) -> deliver(index, reply, settle, afterwards));
             return;
@@ -189,6 +206,12 @@ final class RequestDispatcher {
             int index = i;
             ask(requests.get(i), reply -> deliver(index, reply, settle, afterwards));
         }
+    }
+
+    private static List<Command.OnTopic> onTopics(List<Request> requests) {
+        var commands = new ArrayList<Command.OnTopic>(requests.size());
+        requests.forEach(request -> commands.add((Command.OnTopic) request));
+        return commands;
     }
 
     private void deliver(int index, Reply reply, Settle settle, Runnable afterwards) {

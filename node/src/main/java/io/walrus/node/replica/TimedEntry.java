@@ -110,16 +110,15 @@ final class TimedEntry {
                 runs.add(run);
             }
             if (isPack(entry)) {
-                unpack(entry.getBytes(), run.entries());
+                unpack(Payloads.viewOf(entry, COUNT_AT), run.entries());
             } else {
-                run.entries().add(ByteBuffer.wrap(entry.getBytes(Long.BYTES, entry.length())));
+                run.entries().add(Payloads.viewOf(entry, Long.BYTES));
             }
         }
         return runs;
     }
 
-    private static void unpack(byte[] pack, List<ByteBuffer> entries) {
-        ByteBuffer in = ByteBuffer.wrap(pack).position(COUNT_AT);
+    private static void unpack(ByteBuffer in, List<ByteBuffer> entries) {
         for (int left = in.getInt(); left > 0; left--) {
             int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
             if (length < 1 || length > in.remaining()) {
@@ -127,7 +126,7 @@ final class TimedEntry {
                         "expected %d more entries in a pack, found %d bytes that are not entries"
                                 .formatted(left, in.remaining()));
             }
-            entries.add(ByteBuffer.wrap(pack, in.position(), length));
+            entries.add(in.slice(in.position(), length));
             in.position(in.position() + length);
         }
     }

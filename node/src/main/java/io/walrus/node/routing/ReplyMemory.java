@@ -42,8 +42,9 @@ public final class ReplyMemory {
             return json.text().length();
         }
         long bytes = 0;
-        for (Buffer entry : entriesOf(reply)) {
-            bytes += ENTRY_OVERHEAD_BYTES + entry.length();
+        List<Buffer> entries = entriesOf(reply);
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += ENTRY_OVERHEAD_BYTES + entries.get(i).length();
         }
         return bytes;
     }

@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -26,7 +24,11 @@ public final class DurableQuorum {
 
     private final int own;
     private final int needed;
-    private final Map<Integer, Long> positions = new TreeMap<>();
+    private final int[] nodes;
+
+    /** The durable position of each of those nodes. */
+    private final long[] positions;
+
     private final List<Waiter> waiters = new ArrayList<>();
     private long committed;
 
@@ -40,15 +42,16 @@ public final class DurableQuorum {
     private DurableQuorum(int own, Collection<Integer> nodes, int needed) {
         this.own = own;
         this.needed = needed;
-        nodes.forEach(node -> positions.put(node, 0L));
-        if (!positions.containsKey(own) || needed < 1 || needed > positions.size()) {
+        this.nodes = nodes.stream().mapToInt(Integer::intValue).distinct().sorted().toArray();
+        this.positions = new long[this.nodes.length];
+        if (!nodes.contains(own) || needed < 1 || needed > positions.length) {
             throw new IllegalArgumentException(
                     "expected a replica on node "
                             + own
                             + " and an ack quorum of 1 to "
-                            + positions.size()
+                            + positions.length
                             + ", found replicas on nodes "
-                            + positions.keySet()
+                            + Arrays.toString(this.nodes)
                             + " and an ack quorum of "
                             + needed);
         }
@@ -70,28 +73,36 @@ public final class DurableQuorum {
 
     /** A node's copy is durable up to {@code position}; an older position changes nothing. */
     public void durable(int node, long position) {
-        List<Waiter> told = new ArrayList<>();
+        int index = Arrays.binarySearch(nodes, node);
+        if (index < 0) {
+            throw new IllegalArgumentException(
+                    "node %d is not a replica; the replicas are %s"
+                            .formatted(node, Arrays.toString(nodes)));
+        }
+        List<Waiter> told;
         synchronized (this) {
-            if (!positions.containsKey(node)) {
-                throw new IllegalArgumentException(
-                        "node %d is not a replica; the replicas are %s"
-                                .formatted(node, positions.keySet()));
+            positions[index] = Math.max(positions[index], position);
+            committed = highestOfEnough();
+            if (waiters.isEmpty()) {
+                return;
             }
-            positions.merge(node, position, Math::max);
-            committed = highest(needed);
+            told = new ArrayList<>(waiters.size());
             waiters.removeIf(waiter -> waiter.position <= committed && told.add(waiter));
         }
         told.forEach(waiter -> waiter.reached.complete(null));
     }
 
-    private long highest(int place) {
-        var sorted = new long[positions.size()];
-        int at = 0;
-        for (long position : positions.values()) {
-            sorted[at++] = position;
+    /** The highest position that enough copies have reached. */
+    private long highestOfEnough() {
+        long highest = 0;
+        for (long candidate : positions) {
+            int copies = 0;
+            for (long position : positions) {
+                copies += position >= candidate ? 1 : 0;
+            }
+            highest = copies >= needed ? Math.max(highest, candidate) : highest;
         }
-        Arrays.sort(sorted);
-        return sorted[sorted.length - place];
+        return highest;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
@@ -42,6 +43,7 @@ final class SegmentWriter {
     private static final int LEASE_POLL_MILLIS = 10;
 
     private final StoredSegment segment;
+    private final SegmentId id;
     private final long epoch;
     private final String stream;
     private final Wal wal;
@@ -107,6 +109,7 @@ final class SegmentWriter {
             Runnable whenFull,
             Runnable whenAcked) {
         this.segment = segment;
+        this.id = segment.id();
         this.epoch = epoch;
         this.stream = stream;
         this.producers = producers;
@@ -305,7 +308,7 @@ final class SegmentWriter {
     /** A gate that throws refuses. */
     private boolean mayWrite() {
         try {
-            return gate.mayWrite(segment.id(), epoch);
+            return gate.mayWrite(id, epoch);
         } catch (RuntimeException | Error failed) {
             listeners.threw(failed);
             return false;
@@ -405,7 +408,7 @@ final class SegmentWriter {
         long room = Math.min(WriteBatch.ENTRIES_MAX, entriesLeft());
         int capacity =
                 (int) (append.request.isAtomic() ? Math.max(room, append.request.count()) : room);
-        var write = new WriteBatch(segment.id(), producers, capacity);
+        var write = new WriteBatch(id, producers, capacity);
         write.add(append);
         return write;
     }
@@ -459,8 +462,7 @@ final class SegmentWriter {
      */
     private CompletionStage<Void> untilLeaseIsClear(long end) {
         return leasePoll.await(
-                () -> quorum.isSealedBehind(end) || !gate.isLate(segment.id(), epoch),
-                LEASE_WAIT_MILLIS_MAX);
+                () -> quorum.isSealedBehind(end) || !gate.isLate(id, epoch), LEASE_WAIT_MILLIS_MAX);
     }
 
     /** Failures of listeners do not get here, so no append of the batch has an outcome yet. */

@@ -23,13 +23,13 @@ final class WriteBatch {
     private final SegmentId segment;
     private final ProducerTable producers;
     private final int capacity;
-    private final List<QueuedAppend> appends = new ArrayList<>();
+    private final List<QueuedAppend> appends = new ArrayList<>(1);
 
     /** Of each request, null where its entries are not numbered. */
-    private final List<ProducerTable.Run> runs = new ArrayList<>();
+    private final List<ProducerTable.Run> runs = new ArrayList<>(1);
 
     /** Of each request, the number of its first entry as the log stores it. */
-    private final List<ProducerSequence> firsts = new ArrayList<>();
+    private final List<ProducerSequence> firsts = new ArrayList<>(1);
 
     private int size;
     private long bytes;
