@@ -9,6 +9,7 @@ import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 
 /**
@@ -17,7 +18,15 @@ import java.util.function.Function;
  */
 public final class CursorBounds {
 
+    private static final int SLOTS = 1_024;
+
+    /** An open segment had at least this many acknowledged entries. */
+    private record KnownEnd(long topicId, int segment, long count) {}
+
     private final Function<SegmentId, CompletionStage<Long>> endOfOpen;
+
+    /** Saves the round trip to the leader while a consumer works through a backlog. */
+    private final AtomicReferenceArray<KnownEnd> knownEnds = new AtomicReferenceArray<>(SLOTS);
 
     /**
      * @param endOfOpen the number of readable entries of an open segment; fails if it cannot be
@@ -39,9 +48,28 @@ public final class CursorBounds {
         CompletionStage<Long> end =
                 segment.get().count().isPresent()
                         ? CompletableFuture.completedFuture(segment.get().count().getAsLong())
-                        : endOfOpen.apply(new SegmentId(topic.name(), place.segment()));
+                        : endAtLeast(topic, place);
         return end.thenApply(count -> refusal(topic, place, count))
                 .exceptionally(nobodyKnows -> Optional.empty());
+    }
+
+    /** The end of an open segment, or an earlier end that is not before the place. */
+    private CompletionStage<Long> endAtLeast(TopicMetadata topic, CursorPosition place) {
+        int slot = Math.floorMod(topic.id(), SLOTS);
+        KnownEnd known = knownEnds.get(slot);
+        if (known != null
+                && known.topicId() == topic.id()
+                && known.segment() == place.segment()
+                && place.offset() <= known.count()) {
+            return CompletableFuture.completedFuture(known.count());
+        }
+        return endOfOpen
+                .apply(new SegmentId(topic.name(), place.segment()))
+                .thenApply(
+                        count -> {
+                            knownEnds.set(slot, new KnownEnd(topic.id(), place.segment(), count));
+                            return count;
+                        });
     }
 
     private static Optional<Reply.Err> refusal(

@@ -8,6 +8,7 @@ import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -44,6 +45,11 @@ public final class SharedCursor {
          * may have moved the cursor between two terms, so nothing is kept from one to the next.
          */
         int term();
+
+        /** The epoch of the open segment. An unused segment keeps its number when it moves. */
+        default long epoch() {
+            return 0;
+        }
 
         /** The stored position. Like the methods below, it fails unless the term still lasts. */
         CompletionStage<CursorPosition> cursor(int term);
@@ -165,6 +171,8 @@ public final class SharedCursor {
 
     /** The term in which {@link #place} was loaded. */
     private int term = Source.NONE;
+
+    private long epoch;
 
     private final SerialTask steps = new SerialTask(this::step);
 
@@ -357,21 +365,31 @@ public final class SharedCursor {
     }
 
     private static int wantedBy(List<Read> served) {
-        return served.stream().mapToInt(Read::entriesMax).sum();
+        int wanted = 0;
+        for (int i = 0; i < served.size(); i++) {
+            wanted += served.get(i).entriesMax();
+        }
+        return wanted;
     }
 
     /** Answers readers whose clients have disconnected; the next readers get their entries. */
     private static List<Read> stillThere(List<Read> served) {
-        List<Read> left = served.stream().filter(read -> !read.reader().isConnected()).toList();
-        served.removeAll(left);
-        left.forEach(read -> read.reader().done(List.of(), null));
+        for (Iterator<Read> each = served.iterator(); each.hasNext(); ) {
+            Reader reader = each.next().reader();
+            if (!reader.isConnected()) {
+                each.remove();
+                reader.done(List.of(), null);
+            }
+        }
         return served;
     }
 
     private synchronized void forgetOtherTerm() {
+        long epochNow = source.epoch();
         int now = source.term();
-        if (now != term) {
+        if (now != term || epochNow != epoch) {
             term = now;
+            epoch = epochNow;
             place = null;
             unstored = 0;
         }

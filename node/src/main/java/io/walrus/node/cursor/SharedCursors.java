@@ -7,17 +7,20 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The shared cursors of all topics on this node. A topic that is deleted and created again has a
@@ -25,12 +28,16 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class SharedCursors implements Rollover.Cursors {
 
+    /** The cursor of the latest topic that had a name. */
+    private record Held(StoredTopic topic, SharedCursor cursor) {}
+
     private final MetadataService metadata;
     private final Replication replicas;
     private final WriteGate gate;
     private final SegmentReader reads;
     private final ReadRule nodeRule;
-    private final Map<StoredTopic, SharedCursor> cursors = new ConcurrentHashMap<>();
+    private final Map<String, Held> cursors = new ConcurrentHashMap<>();
+    private final Ticker ticker = new Ticker(this::settle);
 
     /** Cursors with entries given out beyond the stored position. */
     private final Set<StoredTopic> behind = ConcurrentHashMap.newKeySet();
@@ -54,15 +61,46 @@ public final class SharedCursors implements Rollover.Cursors {
         this.reads = reads;
     }
 
+    /** Runs while a cursor is frozen, or ahead of its stored position. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
     public SharedCursor of(StoredTopic topic) {
-        return cursors.computeIfAbsent(
-                topic,
-                name ->
+        SharedCursor cursor = find(topic);
+        return cursor == null ? create(topic) : cursor;
+    }
+
+    private @Nullable SharedCursor find(StoredTopic topic) {
+        Held held = cursors.get(topic.name());
+        return held != null && held.topic().id() == topic.id() ? held.cursor() : null;
+    }
+
+    /** The cursor of a deleted topic is not kept, and refuses all of its readers. */
+    private SharedCursor create(StoredTopic topic) {
+        var made =
+                new Held(
+                        topic,
                         new SharedCursor(
-                                entries(name),
-                                entries(name, true),
-                                () -> isAtLeastOnce(name),
-                                () -> behind.add(name)));
+                                entries(topic),
+                                entries(topic, true),
+                                () -> isAtLeastOnce(topic),
+                                () -> watch(behind, topic)));
+        Held other;
+        while ((other = cursors.putIfAbsent(topic.name(), made)) != null) {
+            if (other.topic().id() >= topic.id()) {
+                return (other.topic().equals(topic) ? other : made).cursor();
+            }
+            forget(other);
+        }
+        // The deletion may have been reported before the cursor existed.
+        forgetIfDeleted(made, metadata.view());
+        return made.cursor();
+    }
+
+    private void watch(Set<StoredTopic> pending, StoredTopic topic) {
+        pending.add(topic);
+        ticker.request();
     }
 
     private boolean isAtLeastOnce(StoredTopic topic) {
@@ -71,14 +109,16 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     /** Stores positions that are behind, and refuses readers of frozen cursors whose time is up. */
-    public void settle() {
+    private boolean settle() {
         for (StoredTopic topic : List.copyOf(behind)) {
             behind.remove(topic);
-            Optional.ofNullable(cursors.get(topic)).ifPresent(SharedCursor::settle);
+            Optional.ofNullable(find(topic)).ifPresent(SharedCursor::settle);
         }
         for (StoredTopic topic : frozen) {
-            Optional.ofNullable(cursors.get(topic)).ifPresent(SharedCursor::refuseExpired);
+            Optional.ofNullable(find(topic))
+                    .ifPresentOrElse(SharedCursor::refuseExpired, () -> frozen.remove(topic));
         }
+        return !frozen.isEmpty();
     }
 
     public TopicEntries entries(StoredTopic topic) {
@@ -104,27 +144,39 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     /** Removes the cursors of deleted topics and answers their readers. */
-    public void forgetDeleted(ClusterMetadata view) {
-        for (StoredTopic topic : cursors.keySet()) {
-            if (topic.isDeletedIn(view)) {
-                thaw(topic.segment(Integer.MAX_VALUE));
-                cursors.remove(topic);
+    public void forgetDeleted(ViewChange change) {
+        for (String name : change.topics().orElseGet(cursors::keySet)) {
+            Held held = cursors.get(name);
+            if (held != null) {
+                forgetIfDeleted(held, change.view());
             }
         }
     }
 
+    private void forgetIfDeleted(Held held, ClusterMetadata view) {
+        if (held.topic().isDeletedIn(view)) {
+            forget(held);
+        }
+    }
+
+    private void forget(Held held) {
+        cursors.remove(held.topic().name(), held);
+        held.cursor().thaw(Integer.MAX_VALUE);
+    }
+
     @Override
     public CompletionStage<Void> freeze(StoredSegment segment) {
-        frozen.add(segment.topic());
-        return of(segment.topic()).freeze(segment.number());
+        SharedCursor cursor = of(segment.topic());
+        watch(frozen, segment.topic());
+        return cursor.freeze(segment.number());
     }
 
     @Override
     public void thaw(StoredSegment segment) {
         frozen.remove(segment.topic());
-        SharedCursor cursor = cursors.get(segment.topic());
+        SharedCursor cursor = find(segment.topic());
         if (cursor != null && !cursor.thaw(segment.number())) {
-            frozen.add(segment.topic());
+            watch(frozen, segment.topic());
         }
     }
 

@@ -68,6 +68,12 @@ public final class TopicEntries implements SharedCursor.Source {
         return view.get().map(this::termIn).orElse(NONE);
     }
 
+    @Override
+    public long epoch() {
+        Optional<TopicMetadata> known = view.get();
+        return known.isPresent() ? known.get().lastSegment().epoch() : 0;
+    }
+
     private int termIn(TopicMetadata known) {
         boolean isOwner =
                 known.lastSegment().state() == SegmentState.OPEN
@@ -163,10 +169,13 @@ public final class TopicEntries implements SharedCursor.Source {
 
     /** The first segment without a count; only its leader may know the position of the cursor. */
     static Optional<SegmentMetadata> firstUncounted(TopicMetadata known) {
-        return known.segments().stream()
-                .filter(segment -> segment.state() == SegmentState.SEALING)
-                .filter(segment -> segment.number() >= known.cursor().segment())
-                .findFirst();
+        int from = known.cursor().segment();
+        for (SegmentMetadata segment : known.segments()) {
+            if (segment.state() == SegmentState.SEALING && segment.number() >= from) {
+                return Optional.of(segment);
+            }
+        }
+        return Optional.empty();
     }
 
     private CursorPosition skipSealedEnds(CursorPosition place) {

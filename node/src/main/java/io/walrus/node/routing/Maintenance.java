@@ -89,7 +89,7 @@ public final class Maintenance {
 
         ticks.add(always(requests.committedOffsets()::tick));
 
-        ticks.add(always(requests.cursors()::settle));
+        ticks.add(requests.cursors().ticker());
 
         ticks.add(always(segments.rollover()::retry));
 
@@ -138,7 +138,7 @@ public final class Maintenance {
         }
         boolean hasLostTopics = segments.reconciler().onChange(change);
         if (hasLostTopics) {
-            requests.cursors().forgetDeleted(change.view());
+            requests.cursors().forgetDeleted(change);
         }
         segments.removed().onChange(change);
         segments.transfer().onChange(change);
@@ -188,7 +188,7 @@ public final class Maintenance {
         onChange(ViewChange.whole(view));
         segments.reconciler().dropDeletedNow(view);
         segments.removed().deleteNow(view);
-        requests.cursors().forgetDeleted(view);
+
         segments.retention().monitor();
         requests.appends().forgetDeleted(view);
 

@@ -52,7 +52,7 @@ final class OrderedReads {
             return;
         }
         Command.OnTopic first = asks.element().command();
-        int gets = (int) asks.stream().takeWhile(Ask::isGet).count();
+        int gets = asks.size() == 1 ? 1 : (int) asks.stream().takeWhile(Ask::isGet).count();
         if (gets > 1) {
             cursor.accept(
                     new Command.GetBatch(first.topic(), gets, BYTES_MAX),

@@ -16,6 +16,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Reads entries by position, and finds the position of an entry; no cursor moves. */
@@ -225,7 +226,17 @@ final class ReadHandlers {
                 place.segment(),
                 new Reply.Place(place.segment(), 0),
                 segment ->
-                        store.offsetAtTime(segment, place.epochMillis())
+                        offsetAt(topic, segment, place.epochMillis())
                                 .thenApply(offset -> new Reply.Place(segment.number(), offset)));
+    }
+
+    /** Another node asks for the end of an open segment before a COMMIT; that needs no search. */
+    private CompletionStage<Long> offsetAt(
+            TopicMetadata topic, StoredSegment segment, long epochMillis) {
+        return epochMillis == Long.MAX_VALUE
+                        && topic.lastSegment().number() == segment.number()
+                        && topic.lastSegment().state() == SegmentState.OPEN
+                ? CompletableFuture.completedFuture(store.readableCount(segment))
+                : store.offsetAtTime(segment, epochMillis);
     }
 }

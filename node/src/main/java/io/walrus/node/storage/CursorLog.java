@@ -5,10 +5,15 @@ import io.walrus.node.task.SerialTask;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored shared cursor of one topic: a small log of places, of which the last one counts.
@@ -27,7 +32,11 @@ import java.util.concurrent.Executor;
  * one replica. A leader may have told only this node of a place before it failed, and handed
  * nothing out: so a place counts in its own term only, and the next term may begin before it.
  *
- * <p>If the log is damaged, the last readable place counts, and the next move starts a new log.
+ * <p>The first move creates the log. If the log is damaged, the last readable place counts, and the
+ * next move starts a new log.
+ *
+ * <p>The lock orders the writes, and may be held while the disk works. Reading the place and
+ * completing a write do not take it.
  */
 final class CursorLog {
 
@@ -55,21 +64,24 @@ final class CursorLog {
     private final SerialTask truncation;
     private volatile long firstNeeded;
 
+    private final ReentrantLock lock = new ReentrantLock();
+
     /** A damaged stream takes no more entries. */
-    private boolean isDamaged;
+    private volatile boolean isDamaged;
 
-    /** The last one that is stored, and the last one that is stored or being written. */
-    private Mark stored;
+    private final AtomicReference<Mark> stored;
 
+    /** The last mark that is stored or being written. */
     private Mark written;
-    private CompletionStage<Void> lastWrite = CompletableFuture.completedStage(null);
+
+    private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
     private CursorLog(Wal wal, Executor workers, String stream, Mark stored, boolean isDamaged) {
         this.isDamaged = isDamaged;
         this.wal = wal;
         this.truncation = new SerialTask(() -> CompletableFuture.runAsync(this::truncate, workers));
         this.stream = stream;
-        this.stored = stored;
+        this.stored = new AtomicReference<>(stored);
         this.written = stored;
     }
 
@@ -78,12 +90,11 @@ final class CursorLog {
      */
     static CursorLog open(Wal wal, Executor workers, StoredTopic topic) {
         String stream = SegmentStreams.cursorStreamOf(topic);
-        wal.create(stream);
         boolean isDamaged =
                 wal.recovery().damages().stream().anyMatch(damage -> damage.topic().equals(stream));
         Optional<Mark> last = Optional.empty();
-        for (long at = wal.endOffset(stream) - 1;
-                last.isEmpty() && at >= wal.startOffset(stream);
+        for (long at = wal.exists(stream) ? wal.endOffset(stream) - 1 : -1;
+                last.isEmpty() && at >= 0 && at >= wal.startOffset(stream);
                 at--) {
             last = read(wal, stream, at);
             isDamaged |= last.isEmpty();
@@ -128,62 +139,109 @@ final class CursorLog {
     }
 
     /** Whether later places than {@link #place()} may have been lost. */
-    synchronized boolean isDamaged() {
+    boolean isDamaged() {
         return isDamaged;
     }
 
-    synchronized CursorPosition place() {
-        return stored.place();
+    CursorPosition place() {
+        return stored.get().place();
     }
 
     /** The place in that term; the start if the cursor was not moved in it, as far as is known. */
-    synchronized CursorPosition place(int term) {
-        return stored.term() == NO_TERM || stored.term() == term
-                ? stored.place()
-                : CursorPosition.START;
+    CursorPosition place(int term) {
+        Mark last = stored.get();
+        return last.term() == NO_TERM || last.term() == term ? last.place() : CursorPosition.START;
     }
 
-    /** Writes the position to disk first and then changes it in memory. */
+    /** Writes the position to disk first and then changes it in memory. May block. */
     CompletionStage<Void> move(CursorPosition next) {
         return move(NO_TERM, next);
     }
 
     /** As {@link #move(CursorPosition)}, in the name of the leader of that segment. */
-    synchronized CompletionStage<Void> move(int term, CursorPosition next) {
-        var mark = new Mark(term, next);
+    CompletionStage<Void> move(int term, CursorPosition next) {
+        lock.lock();
+        try {
+            forgetFailedWrite();
+            return write(new Mark(term, next));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** As {@link #move(int, CursorPosition)}; an earlier place of the same term changes nothing. */
+    CompletionStage<Void> reach(int term, CursorPosition next) {
+        lock.lock();
+        try {
+            forgetFailedWrite();
+            if (term < written.term()) {
+                return CompletableFuture.failedStage(
+                        new SegmentStateException(
+                                "the leader of segment %d has already moved the cursor"
+                                        .formatted(written.term())));
+            }
+            var mark = new Mark(term, next);
+            return written.isBefore(mark) ? write(mark) : lastWrite;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Moves the cursor forward if that only takes a copy into memory, so an event loop may call it.
+     *
+     * @return null, with nothing done, in every other case
+     */
+    @Nullable CompletionStage<Void> tryAdvance(int term, CursorPosition next) {
+        if (!lock.tryLock()) {
+            return null;
+        }
+        try {
+            forgetFailedWrite();
+            var mark = new Mark(term, next);
+            return isDamaged || !written.isBefore(mark) || !wal.exists(stream)
+                    ? null
+                    : wal.tryAppendBatchAsync(stream, List.of(bytesOf(mark)), Instant.EPOCH)
+                            .map(appended -> track(mark, appended))
+                            .orElse(null);
+        } catch (RuntimeException | Error refused) {
+            return CompletableFuture.failedStage(refused);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void forgetFailedWrite() {
+        if (lastWrite.isCompletedExceptionally()) {
+            written = stored.get();
+            lastWrite = CompletableFuture.completedFuture(null);
+        }
+    }
+
+    private CompletionStage<Void> write(Mark mark) {
         if (mark.isBefore(written)) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException(
                             "a cursor cannot move backwards: it is at "
                                     + written.place()
                                     + ", but "
-                                    + next
+                                    + mark.place()
                                     + " was requested"));
         }
         if (mark.equals(written)) {
             return lastWrite;
         }
-        if (isDamaged) {
+        if (isDamaged && wal.exists(stream)) {
             wal.delete(stream);
-            isDamaged = false;
         }
-        CompletionStage<Long> appended = wal.appendAsync(stream, bytesOf(mark));
-        written = mark;
-        lastWrite = appended.thenAccept(at -> stored(mark, at));
-        lastWrite.whenComplete((done, failure) -> forgetIf(failure));
-        return lastWrite;
+        isDamaged = false;
+        return track(mark, wal.appendAsync(stream, bytesOf(mark)));
     }
 
-    /** As {@link #move(int, CursorPosition)}; an earlier place of the same term changes nothing. */
-    synchronized CompletionStage<Void> reach(int term, CursorPosition next) {
-        if (term < written.term()) {
-            return CompletableFuture.failedStage(
-                    new SegmentStateException(
-                            "the leader of segment %d has already moved the cursor"
-                                    .formatted(written.term())));
-        }
-        boolean isPassed = written.term() == term && next.compareTo(written.place()) <= 0;
-        return isPassed ? lastWrite : move(term, next);
+    private CompletionStage<Void> track(Mark mark, CompletionStage<Long> appended) {
+        written = mark;
+        lastWrite = appended.thenAccept(at -> stored(mark, at)).toCompletableFuture();
+        return lastWrite;
     }
 
     private static ByteBuffer bytesOf(Mark mark) {
@@ -197,19 +255,10 @@ final class CursorLog {
     }
 
     private void stored(Mark mark, long offset) {
-        synchronized (this) {
-            stored = stored.isBefore(mark) ? mark : stored;
-        }
+        stored.accumulateAndGet(mark, (before, now) -> before.isBefore(now) ? now : before);
         if (offset % PLACES_KEPT_MAX == PLACES_KEPT_MAX - 1) {
             firstNeeded = offset;
             truncation.request();
-        }
-    }
-
-    private synchronized void forgetIf(Throwable failure) {
-        if (failure != null) {
-            written = stored;
-            lastWrite = CompletableFuture.completedStage(null);
         }
     }
 

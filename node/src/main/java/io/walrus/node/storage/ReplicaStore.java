@@ -17,7 +17,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -28,7 +27,7 @@ public final class ReplicaStore {
 
     private final Wal wal;
     private final Executor workers;
-    private final Function<StoredTopic, CursorLog> cursors;
+    private final CursorLogs cursors;
     private final DamageRecord damage;
     private final SealedProducers producers;
     private final SharedSeals seals;
@@ -46,10 +45,7 @@ public final class ReplicaStore {
      * @param whenDamaged called each time a read finds damage
      */
     ReplicaStore(
-            Wal wal,
-            Executor workers,
-            Function<StoredTopic, CursorLog> cursors,
-            Consumer<StoredSegment> whenDamaged) {
+            Wal wal, Executor workers, CursorLogs cursors, Consumer<StoredSegment> whenDamaged) {
         this.cursors = cursors;
         this.damage = new DamageRecord(wal);
         this.whenDamaged = whenDamaged;
@@ -101,7 +97,9 @@ public final class ReplicaStore {
      */
     public CompletionStage<Void> moveCursor(StoredSegment segment, CursorPosition place) {
         return writer(segment)
-                .moveCursor(() -> cursors.apply(segment.topic()).reach(segment.number(), place));
+                .moveCursor(
+                        () -> cursors.tryAdvance(segment.topic(), segment.number(), place),
+                        () -> cursors.of(segment.topic()).reach(segment.number(), place));
     }
 
     /**
@@ -180,7 +178,7 @@ public final class ReplicaStore {
 
     /** Whether the topic's cursor may be behind one that this node confirmed. May block. */
     public boolean isCursorDamaged(StoredTopic topic) {
-        return cursors.apply(topic).isDamaged();
+        return cursors.of(topic).isDamaged();
     }
 
     /** The offsets that are known to be unreadable here, in order. */

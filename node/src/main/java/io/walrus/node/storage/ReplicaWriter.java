@@ -132,8 +132,28 @@ final class ReplicaWriter {
         return producers;
     }
 
-    /** Moves the shared cursor in the name of the segment's leader, unless that is fenced. */
-    CompletionStage<Void> moveCursor(Supplier<CompletionStage<Void>> move) {
+    /**
+     * Moves the shared cursor in the name of the segment's leader, unless that is fenced.
+     *
+     * @param tryMove moves it without blocking, or returns null; tried if no other work is queued
+     * @param move moves it on a storage worker
+     */
+    CompletionStage<Void> moveCursor(
+            Supplier<CompletionStage<Void>> tryMove, Supplier<CompletionStage<Void>> move) {
+        if (draining.compareAndSet(false, true)) {
+            try {
+                CompletionStage<Void> moved = queue.isEmpty() && !isFenced ? tryMove.get() : null;
+                if (moved != null) {
+                    lastMove = moved;
+                    return moved;
+                }
+            } finally {
+                draining.set(false);
+                if (!queue.isEmpty()) {
+                    schedule();
+                }
+            }
+        }
         return inTurn(
                 () -> {
                     requireNotFenced();

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -23,6 +24,7 @@ final class SegmentReads {
     private final Map<StoredSegment, SegmentWriter> writers;
     private final Executor workers;
     private final boolean readsMemory;
+    private final WarmRanges warm;
     private final Function<StoredSegment, OptionalLong> agreedCount;
     private final Consumer<StoredSegment> whenDamaged;
 
@@ -32,6 +34,7 @@ final class SegmentReads {
             Map<StoredSegment, SegmentWriter> writers,
             Executor workers,
             boolean readsMemory,
+            WarmRanges warm,
             Function<StoredSegment, OptionalLong> agreedCount,
             Consumer<StoredSegment> whenDamaged) {
         this.wal = wal;
@@ -39,6 +42,7 @@ final class SegmentReads {
         this.writers = writers;
         this.workers = workers;
         this.readsMemory = readsMemory;
+        this.warm = warm;
         this.agreedCount = agreedCount;
         this.whenDamaged = whenDamaged;
     }
@@ -78,17 +82,63 @@ final class SegmentReads {
             int entriesMax,
             int bytesMax,
             PayloadCollector.Form form) {
+        try {
+            long end = endFor(segment, offset);
+            int count = (int) Math.min(Math.max(0, end - offset), entriesMax);
+            if (count <= 0) {
+                return CompletableFuture.completedFuture(List.of());
+            }
+            if (isInMemory(segment, offset, count)) {
+                return CompletableFuture.completedFuture(
+                        collect(segment, offset, count, bytesMax, form));
+            }
+        } catch (RuntimeException | Error refused) {
+            return CompletableFuture.failedFuture(new CompletionException(refused));
+        }
         return CompletableFuture.supplyAsync(
-                () -> {
-                    long readable = Math.min(endFor(segment, offset) - offset, entriesMax);
-                    if (readable <= 0) {
-                        return List.of();
-                    }
-                    var collector = new PayloadCollector((int) readable, bytesMax, form);
-                    visit(segment, offset, collector);
-                    return collector.payloads();
-                },
-                readerOf(segment, offset, entriesMax));
+                () -> readOnWorker(segment, offset, entriesMax, bytesMax, form), workers);
+    }
+
+    private List<Buffer> readOnWorker(
+            StoredSegment segment,
+            long offset,
+            int entriesMax,
+            int bytesMax,
+            PayloadCollector.Form form) {
+        long end = endFor(segment, offset);
+        if (end <= offset) {
+            return List.of();
+        }
+        List<Buffer> entries =
+                collect(segment, offset, (int) Math.min(end - offset, entriesMax), bytesMax, form);
+        if (readsMemory && entries.size() == entriesMax) {
+            warm.afterRead(
+                    segment,
+                    offset,
+                    entriesMax,
+                    end,
+                    ahead -> readAhead(segment, offset + entriesMax, ahead));
+        }
+        return entries;
+    }
+
+    private List<Buffer> collect(
+            StoredSegment segment,
+            long offset,
+            int count,
+            int bytesMax,
+            PayloadCollector.Form form) {
+        var collector = new PayloadCollector(count, bytesMax, form);
+        visit(segment, offset, collector);
+        return collector.payloads();
+    }
+
+    private void readAhead(StoredSegment segment, long offset, EntryVisitor visitor) {
+        try {
+            wal.visit(streamOf(segment), offset, visitor);
+        } catch (WalException unreadable) {
+            // The read that asks for these entries reports it.
+        }
     }
 
     CompletionStage<Void> readInto(StoredSegment segment, long offset, RecordSink sink) {
@@ -99,7 +149,7 @@ final class SegmentReads {
                         visit(segment, offset, sink.before(end));
                     }
                 },
-                readerOf(segment, offset, Integer.MAX_VALUE));
+                isInMemory(segment, offset, Integer.MAX_VALUE) ? Runnable::run : workers);
     }
 
     private void visit(StoredSegment segment, long offset, EntryVisitor visitor) {
@@ -111,14 +161,13 @@ final class SegmentReads {
         return offset < readable ? readable : wholeCount(segment);
     }
 
-    /** The calling thread if the entries are few and still in memory, and otherwise a worker. */
-    private Executor readerOf(StoredSegment segment, long offset, int entriesMax) {
+    /** Whether the entries are few and in memory, so that the calling thread may read them. */
+    private boolean isInMemory(StoredSegment segment, long offset, int entriesMax) {
         SegmentWriter writer = writers.get(segment);
-        boolean isAtOnce =
-                readsMemory
-                        && writer != null
+        boolean isTail =
+                writer != null
                         && writer.isReadAtOnce(
                                 offset, Math.min(writer.ackedCount() - offset, entriesMax));
-        return isAtOnce ? Runnable::run : workers;
+        return readsMemory && (isTail || warm.isWarm(segment, offset, entriesMax));
     }
 }

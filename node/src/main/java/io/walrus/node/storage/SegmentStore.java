@@ -60,7 +60,6 @@ public final class SegmentStore {
     private final Scheduler scheduler;
     private final ClusterClock clock;
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
-    private final Map<StoredTopic, CursorLog> cursors = new ConcurrentHashMap<>();
 
     private final WriterHistory history = new WriterHistory();
     private volatile SegmentDemand demand = SegmentDemand.NONE;
@@ -72,6 +71,7 @@ public final class SegmentStore {
     private Wal wal;
     private Executor workers;
     private EntryFinder finder;
+    private CursorLogs cursors;
     private ReplicaStore replicas;
     private SegmentSizes sizes;
     private SegmentReads reads;
@@ -143,10 +143,10 @@ public final class SegmentStore {
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
         this.finder = new EntryFinder(wal, workers);
+        this.cursors = new CursorLogs(wal, workers);
 
         this.replicas =
-                new ReplicaStore(
-                        wal, workers, this::cursorLog, segment -> whenDamaged.accept(segment));
+                new ReplicaStore(wal, workers, cursors, segment -> whenDamaged.accept(segment));
         this.reads =
                 new SegmentReads(
                         wal,
@@ -154,6 +154,7 @@ public final class SegmentStore {
                         writers,
                         workers,
                         options.readsMemory(),
+                        new WarmRanges(scheduler::nanoTime),
                         segment -> agreedCount.apply(segment),
                         segment -> whenDamaged.accept(segment));
         this.sizes = new SegmentSizes(wal, replicas);
@@ -545,7 +546,7 @@ public final class SegmentStore {
 
     /** The stored position of a topic's shared cursor; the start if this node never owned it. */
     public CompletionStage<CursorPosition> cursor(StoredTopic topic) {
-        return onWorker(() -> cursorLog(topic).place());
+        return cursors.read(topic, CursorLog::place);
     }
 
     /**
@@ -553,21 +554,17 @@ public final class SegmentStore {
      * earlier position than the stored one, because a cursor never goes back.
      */
     public CompletionStage<Void> moveCursor(StoredTopic topic, CursorPosition place) {
-        return onWorker(() -> cursorLog(topic).move(place)).thenCompose(stored -> stored);
-    }
-
-    private CursorLog cursorLog(StoredTopic topic) {
-        return cursors.computeIfAbsent(topic, t -> CursorLog.open(wal, workers, t));
+        return cursors.move(topic, CursorLog.NO_TERM, place);
     }
 
     /** The position that the leader of that segment has stored here; the start if it has none. */
     public CompletionStage<CursorPosition> cursor(StoredTopic topic, int term) {
-        return onWorker(() -> cursorLog(topic).place(term));
+        return cursors.read(topic, log -> log.place(term));
     }
 
     /** As {@link #moveCursor(StoredTopic, CursorPosition)}, for the leader of that segment. */
     public CompletionStage<Void> moveCursor(StoredTopic topic, int term, CursorPosition place) {
-        return onWorker(() -> cursorLog(topic).move(term, place)).thenCompose(stored -> stored);
+        return cursors.move(topic, term, place);
     }
 
     /**
@@ -585,7 +582,7 @@ public final class SegmentStore {
 
     private Void deleteStreams(StoredTopic topic) {
         writers.keySet().removeIf(segment -> segment.topic().equals(topic));
-        cursors.remove(topic);
+        cursors.forget(topic);
         replicas.forget(topic);
         sizes.forget(topic);
         for (String stream : wal.topics()) {

@@ -70,6 +70,22 @@ class CursorLogTest {
         assertThat(wal.startOffset(STREAM)).isEqualTo(PLACES_KEPT - 1);
     }
 
+    @Test
+    void onlyTheFirstMoveCreatesTheLog() {
+        assertThat(cursor.place()).isEqualTo(CursorPosition.START);
+        assertThat(cursor.tryAdvance(1, new CursorPosition(1, 1))).isNull();
+        assertThat(wal.exists(STREAM)).isFalse();
+        move(1);
+        assertThat(wal.exists(STREAM)).isTrue();
+    }
+
+    @Test
+    void readingACursorThatNeverMovedNeedsNoWorker() {
+        assertThat(new CursorLogs(wal, work::add).read(TOPIC, CursorLog::place))
+                .isCompletedWithValue(CursorPosition.START);
+        assertThat(wal.topics()).isEmpty();
+    }
+
     private void move(int times) {
         for (int i = 0; i < times; i++) {
             moves++;

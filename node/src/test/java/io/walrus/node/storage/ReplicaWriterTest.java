@@ -35,10 +35,7 @@ final class ReplicaWriterTest {
         wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()));
         replicas =
                 new ReplicaStore(
-                        wal,
-                        Runnable::run,
-                        topic -> CursorLog.open(wal, Runnable::run, topic),
-                        segment -> {});
+                        wal, Runnable::run, new CursorLogs(wal, Runnable::run), segment -> {});
     }
 
     @AfterEach

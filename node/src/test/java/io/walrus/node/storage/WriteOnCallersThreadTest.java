@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -79,6 +80,24 @@ final class WriteOnCallersThreadTest {
             assertThat(outcomes.get(i)).isEqualTo(new Appended(SEGMENT.id(), i, 1));
         }
         held = null;
+    }
+
+    @Test
+    void oldEntriesThatAreReadOneByOneRarelyNeedAWorker() {
+        for (int i = 0; i < ENTRIES; i++) {
+            opened.append(SEGMENT, "entry " + i);
+        }
+        store.seal(SEGMENT).toCompletableFuture().join();
+        workerTasks = 0;
+        for (int i = 0; i < ENTRIES; i++) {
+            assertThat(store.read(SEGMENT, i, 1, 1).toCompletableFuture().join())
+                    .containsExactly(Buffer.buffer("entry " + i));
+        }
+        assertThat(workerTasks).isLessThan(ENTRIES / 2);
+
+        workerTasks = 0;
+        assertThat(store.read(SEGMENT, ENTRIES, 1, 1).toCompletableFuture().join()).isEmpty();
+        assertThat(workerTasks).isZero();
     }
 
     private void runHeld() {
