@@ -140,9 +140,11 @@ public record ClusterMetadata(
     }
 
     /** A map that cannot change, and whose changed copies share all but a path with it. */
-    private static <K extends Comparable<? super K>, V> PSortedMap<K, V> shared(
-            SortedMap<K, V> map) {
-        return map instanceof PSortedMap<K, V> same ? same : TreePMap.from(map);
+    static <K extends Comparable<? super K>, V> PSortedMap<K, V> shared(SortedMap<K, V> map) {
+        if (map instanceof PSortedMap<K, V> same) {
+            return same;
+        }
+        return map.comparator() == null ? TreePMap.fromSortedMap(map) : TreePMap.from(map);
     }
 
     /** The same map with one value more, or another one. */
@@ -246,8 +248,10 @@ public record ClusterMetadata(
                     id.sequence());
         }
         Transition done = apply(proposal.command());
-        ProposalHistory empty = new ProposalHistory(id.storeId(), Collections.emptySortedMap());
-        ProposalHistory next = (history == null ? empty : history).with(id, done.outcome());
+        if (history == null) {
+            history = new ProposalHistory(id.storeId(), Collections.emptySortedMap());
+        }
+        ProposalHistory next = history.with(id, done.outcome(), done.next().featureLevel());
         return new Transition(
                 done.next().withProposals(with(proposals, id.nodeId(), next)), done.outcome());
     }
@@ -261,8 +265,8 @@ public record ClusterMetadata(
     }
 
     /**
-     * Returns the outcome of a proposal, if this state has seen it. The state remembers the last
-     * {@value ProposalHistory#OUTCOMES_MAX} proposals of each node.
+     * Returns the outcome of a proposal, if this state has seen it. The state remembers at least
+     * the last {@value ProposalHistory#OUTCOMES_MAX} proposals of each node.
      */
     public Optional<Outcome> outcomeOf(ProposalId id) {
         ProposalHistory history = proposals.get(id.nodeId());

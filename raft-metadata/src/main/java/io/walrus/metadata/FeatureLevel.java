@@ -66,6 +66,17 @@ public final class FeatureLevel {
     private FeatureLevel() {}
 
     /**
+     * Returns whether a cluster in which a topic has just been created should move to {@link
+     * #BATCHES}. A small cluster gains little and keeps the option to downgrade. A cluster that has
+     * never used replication stays, because its level also decides how its nodes leave.
+     */
+    public static boolean isBatchingDue(ClusterMetadata view) {
+        return view.featureLevel() >= REPLICAS
+                && view.featureLevel() < BATCHES
+                && view.topics().size() >= MANY_TOPICS;
+    }
+
+    /**
      * Asks the cluster to move to the given level, which must be at least {@link #SIZES}, unless it
      * is already there. The stage completes normally even if a member is too old for that level.
      */

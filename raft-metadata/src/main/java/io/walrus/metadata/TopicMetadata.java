@@ -56,7 +56,10 @@ public record TopicMetadata(
         settings = TopicSettings.checked(settings);
         segments = List.copyOf(segments);
         removedCounts = List.copyOf(removedCounts);
-        namedCursors = Collections.unmodifiableSortedMap(new TreeMap<>(namedCursors));
+        namedCursors =
+                namedCursors.isEmpty()
+                        ? Collections.emptySortedMap()
+                        : ClusterMetadata.shared(namedCursors);
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
@@ -146,9 +149,7 @@ public record TopicMetadata(
     }
 
     TopicMetadata withNamedCursor(String cursorName, CursorPosition next) {
-        TreeMap<String, CursorPosition> cursors = new TreeMap<>(namedCursors);
-        cursors.put(cursorName, next);
-        return withNamedCursors(cursors);
+        return withNamedCursors(ClusterMetadata.with(namedCursors, cursorName, next));
     }
 
     TopicMetadata withNamedCursors(SortedMap<String, CursorPosition> cursors) {

@@ -64,6 +64,13 @@ final class Consensus {
         tick();
     }
 
+    /** Moves the cluster to a feature level, as its leader does when it has many topics. */
+    void useFeatureLevel(int level) {
+        ClusterMetadata next = state().apply(new MetadataCommand.UseFeatureLevel(level)).next();
+        log.put(next.version(), ViewChange.whole(next));
+        time.note("the cluster moves to feature level " + level);
+    }
+
     /** The newest committed state. */
     ClusterMetadata state() {
         return log.lastEntry().getValue().view();

@@ -2,13 +2,23 @@ package io.walrus.metadata.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.walrus.metadata.ClusterMetadata;
@@ -17,16 +27,21 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
-import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
 
 /**
  * Turns proposals, outcomes and states into bytes and back.
@@ -38,9 +53,14 @@ public final class MetadataCodec {
     /** The version this code writes, and the only one it reads so far. */
     public static final int VERSION = 1;
 
-    private final ObjectMapper json =
+    /** Separates the documents of a batch. It occurs in no document. */
+    private static final byte SEPARATOR = '\n';
+
+    /** Shared, because a mapper spends milliseconds on each type that it has not seen yet. */
+    private static final ObjectMapper JSON =
             JsonMapper.builder()
                     .addModule(new Jdk8Module())
+                    .addModule(nodeDefaults())
                     .disable(
                             MapperFeature.AUTO_DETECT_GETTERS, MapperFeature.AUTO_DETECT_IS_GETTERS)
                     .visibility(PropertyAccessor.FIELD, JsonAutoDetect.Visibility.ANY)
@@ -48,7 +68,6 @@ public final class MetadataCodec {
                     .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                     .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .addMixIn(MetadataCommand.class, TypeNames.OfCommands.class)
                     .addMixIn(Outcome.class, TypeNames.OfOutcomes.class)
                     .addMixIn(ClusterMetadata.class, TypeNames.OfState.class)
@@ -65,13 +84,68 @@ public final class MetadataCodec {
         return decode("proposal", Proposal.class, bytes);
     }
 
-    /** Returns the node that an encoded proposal registers. Other commands are not decoded. */
-    public Optional<NodeMetadata> registrationIn(byte[] proposal) {
-        return new String(proposal, StandardCharsets.ISO_8859_1).contains("\"register-node\"")
+    /**
+     * Encodes a Raft entry or a request. More than one proposal needs {@link FeatureLevel#BATCHES}.
+     */
+    public byte[] encodeProposals(List<Proposal> proposals) {
+        return batchOf(proposals.stream().map(this::encodeProposal).toList());
+    }
+
+    public List<Proposal> decodeProposals(byte[] bytes) {
+        return documentsOf(bytes).stream().map(this::decodeProposal).toList();
+    }
+
+    public byte[] encodeOutcomes(List<Outcome> outcomes) {
+        return batchOf(outcomes.stream().map(this::encodeOutcome).toList());
+    }
+
+    public List<Outcome> decodeOutcomes(byte[] bytes) {
+        return documentsOf(bytes).stream().map(this::decodeOutcome).toList();
+    }
+
+    /** Joins encoded documents, one per line. A batch of one is just that document. */
+    public static byte[] batchOf(List<byte[]> documents) {
+        ByteBuffer batch =
+                ByteBuffer.allocate(
+                        documents.stream().mapToInt(document -> document.length + 1).sum() - 1);
+        for (byte[] document : documents) {
+            batch.put(document);
+            if (batch.hasRemaining()) {
+                batch.put(SEPARATOR);
+            }
+        }
+        return batch.array();
+    }
+
+    private static List<byte[]> documentsOf(byte[] batch) {
+        List<byte[]> documents = new ArrayList<>();
+        int start = 0;
+        for (int at = 0; at <= batch.length; at++) {
+            if (at == batch.length || batch[at] == SEPARATOR) {
+                documents.add(Arrays.copyOfRange(batch, start, at));
+                start = at + 1;
+            }
+        }
+        return documents;
+    }
+
+    /** Returns the nodes that a Raft entry registers. Other commands are not decoded. */
+    public List<NodeMetadata> registrationsIn(byte[] entry) {
+        List<NodeMetadata> nodes = new ArrayList<>();
+        if (mentionsRegistration(entry)) {
+            for (byte[] proposal : documentsOf(entry)) {
+                if (mentionsRegistration(proposal)
                         && decodeProposal(proposal).command()
-                                instanceof MetadataCommand.RegisterNode register
-                ? Optional.of(register.node())
-                : Optional.empty();
+                                instanceof MetadataCommand.RegisterNode register) {
+                    nodes.add(register.node());
+                }
+            }
+        }
+        return nodes;
+    }
+
+    private static boolean mentionsRegistration(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1).contains("\"register-node\"");
     }
 
     public byte[] encodeOutcome(Outcome outcome) {
@@ -92,12 +166,20 @@ public final class MetadataCodec {
 
     /** A plain document of a record type of another package: same rules, same versions. */
     public byte[] encode(String name, Object value) {
-        ObjectNode document = json.createObjectNode();
-        document.put("v", VERSION);
-        document.set(name, json.valueToTree(value));
-        try {
-            return json.writeValueAsBytes(document);
-        } catch (JsonProcessingException e) {
+        try (var bytes = new ByteArrayBuilder()) {
+            write(name, value, bytes);
+            return bytes.toByteArray();
+        }
+    }
+
+    private static void write(String name, Object value, OutputStream out) {
+        try (JsonGenerator document = JSON.createGenerator(out)) {
+            document.writeStartObject();
+            document.writeNumberField("v", VERSION);
+            document.writeFieldName(name);
+            JSON.writeValue(document, value);
+            document.writeEndObject();
+        } catch (IOException e) {
             throw new MetadataFormatException("cannot write " + name + ": " + e.getMessage(), e);
         }
     }
@@ -107,43 +189,76 @@ public final class MetadataCodec {
      * expected and found.
      */
     public <T> T decode(String name, Class<T> type, byte[] bytes) {
-        try {
-            JsonNode document = json.readTree(bytes);
-            JsonNode version = document.path("v");
-            if (!version.isInt() || version.intValue() != VERSION) {
-                throw new MetadataFormatException(
-                        "expected version "
-                                + VERSION
-                                + " of "
-                                + name
-                                + ", found "
-                                + (version.isMissingNode() ? "none" : version)
-                                + "; it is damaged or was written by a newer release");
+        try (JsonParser parser = JSON.createParser(bytes)) {
+            checkVersion(name, parser);
+            if (!name.equals(parser.nextFieldName())
+                    || parser.nextToken() == JsonToken.VALUE_NULL) {
+                throw otherFields(name);
             }
-            if (document.size() != 2 || !document.hasNonNull(name)) {
-                throw new MetadataFormatException("expected a " + name + ", found other fields");
+            T value =
+                    type == ClusterMetadata.class
+                            ? type.cast(readState(parser))
+                            : JSON.readValue(parser, type);
+            if (parser.nextToken() != JsonToken.END_OBJECT || parser.nextToken() != null) {
+                throw otherFields(name);
             }
-            return json.treeToValue(completed(document.get(name)), type);
+            return value;
         } catch (IOException | IllegalArgumentException e) {
             throw new MetadataFormatException("cannot read " + name + ": " + e.getMessage(), e);
         }
     }
 
-    /**
-     * States from before there were named cursors, read rules, draining, moved nodes or retention
-     * have none; all else must be there.
-     */
-    private JsonNode completed(JsonNode value) {
-        if (value.has("topics")) {
-            completeState((ObjectNode) value);
+    /** Every release writes the version first. */
+    private static void checkVersion(String name, JsonParser parser) throws IOException {
+        boolean hasVersion =
+                parser.nextToken() == JsonToken.START_OBJECT && "v".equals(parser.nextFieldName());
+        if (!hasVersion || parser.nextIntValue(0) != VERSION) {
+            throw new MetadataFormatException(
+                    "expected version %d of %s, found %s; it is damaged or was written by a newer release"
+                            .formatted(VERSION, name, hasVersion ? parser.getText() : "none"));
         }
-        withRaftName(value.path("node"));
-        withRaftName(value.path("command").path("node"));
-        return value;
     }
 
-    private void completeState(ObjectNode state) {
-        JsonNode level = state.path("featureLevel");
+    private static MetadataFormatException otherFields(String name) {
+        return new MetadataFormatException("expected a " + name + ", found other fields");
+    }
+
+    /** The topics are streamed. The other fields are small, and get their defaults in a tree. */
+    private static ClusterMetadata readState(JsonParser parser) throws IOException {
+        ObjectNode fields = JSON.createObjectNode();
+        SortedMap<String, TopicMetadata> topics = Collections.emptySortedMap();
+        for (String field = parser.nextFieldName(); field != null; field = parser.nextFieldName()) {
+            parser.nextToken();
+            if (field.equals("topics")) {
+                topics = new TopicParser(parser, JSON).topics();
+                fields.putObject(field);
+            } else {
+                fields.set(field, JSON.readTree(parser));
+                checkLevel(fields.path("featureLevel"));
+            }
+        }
+        fields.putIfAbsent("featureLevel", fields.numberNode(FeatureLevel.FIRST));
+        fields.putIfAbsent("draining", fields.arrayNode());
+        fields.putIfAbsent("retention", JSON.valueToTree(RetentionRule.EVERYTHING));
+        fields.putIfAbsent("kafkaAddresses", fields.objectNode());
+        ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
+        return new ClusterMetadata(
+                rest.clusterId(),
+                rest.version(),
+                rest.replicationFactor(),
+                rest.ackQuorum(),
+                rest.lastInitialLeader(),
+                rest.epochFloor(),
+                rest.nodes(),
+                rest.draining(),
+                topics,
+                rest.proposals(),
+                rest.featureLevel(),
+                rest.retention(),
+                rest.kafkaAddresses());
+    }
+
+    private static void checkLevel(JsonNode level) {
         if (level.asInt() > FeatureLevel.NEWEST) {
             throw new MetadataFormatException(
                     "the cluster uses feature level "
@@ -152,67 +267,49 @@ public final class MetadataCodec {
                             + FeatureLevel.NEWEST
                             + "; start a newer release");
         }
-        if (level.isMissingNode()) {
-            state.put("featureLevel", FeatureLevel.FIRST);
-        }
-        if (!state.has("draining")) {
-            state.putArray("draining");
-        }
-        if (!state.has("retention")) {
-            state.set("retention", json.valueToTree(RetentionRule.EVERYTHING));
-        }
-        if (!state.has("kafkaAddresses")) {
-            state.putObject("kafkaAddresses");
-        }
-        state.path("nodes").forEach(MetadataCodec::withRaftName);
-        state.path("topics").forEach(MetadataCodec::completeTopic);
     }
 
-    private static void completeTopic(JsonNode topic) {
-        if (topic instanceof ObjectNode fields) {
-            if (!fields.has("namedCursors")) {
-                fields.putObject("namedCursors");
+    /** A node that has never moved is written without a Raft name. */
+    private static final class NodeReader extends DelegatingDeserializer {
+        private static final long serialVersionUID = 1;
+
+        NodeReader(JsonDeserializer<?> fields) {
+            super(fields);
+        }
+
+        @Override
+        protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> fields) {
+            return new NodeReader(fields);
+        }
+
+        @Override
+        public Object deserialize(JsonParser parser, DeserializationContext context)
+                throws IOException {
+            JsonNode node = context.readTree(parser);
+            if (node instanceof ObjectNode fields) {
+                fields.putIfAbsent("raftName", fields.textNode(""));
             }
-            if (!fields.has("reads")) {
-                fields.put("reads", ReadRule.AS_NODE.name());
+            try (JsonParser completed = node.traverse(parser.getCodec())) {
+                completed.nextToken();
+                return super.deserialize(completed, context);
             }
-            withReplicas(fields);
-            if (!fields.has("retention")) {
-                fields.putNull("retention");
-            }
-            withList(fields, "removedCounts");
-            fields.putIfAbsent("partitions", fields.numberNode(1));
-            fields.putIfAbsent("settings", fields.objectNode());
-            fields.putIfAbsent("trim", fields.nullNode());
-            fields.putIfAbsent("producers", fields.nullNode());
-            fields.path("segments").forEach(segment -> completeSegment((ObjectNode) segment));
         }
     }
 
-    private static void completeSegment(ObjectNode fields) {
-        withList(fields, "stores");
-        fields.putIfAbsent("isUnused", fields.booleanNode(false));
-        if (!fields.has("size")) {
-            fields.putNull("size");
-        }
-    }
-
-    private static void withReplicas(ObjectNode fields) {
-        if (!fields.has("replicas")) {
-            fields.put("replicas", 0);
-        }
-    }
-
-    private static void withList(ObjectNode fields, String name) {
-        if (!fields.has(name)) {
-            fields.putArray(name);
-        }
-    }
-
-    private static void withRaftName(JsonNode node) {
-        if (node instanceof ObjectNode fields && !fields.has("raftName")) {
-            fields.put("raftName", "");
-        }
+    private static SimpleModule nodeDefaults() {
+        return new SimpleModule()
+                .setDeserializerModifier(
+                        new BeanDeserializerModifier() {
+                            @Override
+                            public JsonDeserializer<?> modifyDeserializer(
+                                    DeserializationConfig config,
+                                    BeanDescription type,
+                                    JsonDeserializer<?> fields) {
+                                return type.getBeanClass() == NodeMetadata.class
+                                        ? new NodeReader(fields)
+                                        : fields;
+                            }
+                        });
     }
 
     /**
@@ -221,8 +318,9 @@ public final class MetadataCodec {
      */
     public long hash(ClusterMetadata state) {
         try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(encodeState(state));
-            return ByteBuffer.wrap(digest).getLong();
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            write("state", state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+            return ByteBuffer.wrap(digest.digest()).getLong();
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JVM does not support SHA-256", e);
         }

@@ -1,6 +1,7 @@
 package io.walrus.metadata.lease;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.MetadataCommand.ExpelNode;
@@ -41,6 +42,9 @@ public final class Takeovers {
 
     private static final System.Logger LOG = System.getLogger(Takeovers.class.getName());
     private static final int SEALS_AT_ONCE = 64;
+
+    /** These take a few Raft entries, and end long before a proposal times out. */
+    private static final int BATCHED_SEALS_AT_ONCE = 4_096;
 
     private final LeaseTable leases;
     private final Consumer<BeginSeal> propose;
@@ -221,16 +225,19 @@ public final class Takeovers {
         SortedSet<Integer> live = live(view, nowNanos);
         live.remove(except);
         List<BeginSeal> seals = new ArrayList<>();
+        int sealsMax =
+                view.featureLevel() >= FeatureLevel.BATCHES ? BATCHED_SEALS_AT_ONCE : SEALS_AT_ONCE;
         for (TopicMetadata topic : topics) {
+            if (live.isEmpty() || sealing.size() + seals.size() >= sealsMax) {
+                break;
+            }
             Optional<SegmentMetadata> open = topic.openSegment().filter(which);
             if (open.isEmpty()) {
                 continue;
             }
             SegmentId id = new SegmentId(topic.name(), open.get().number());
             OptionalInt next = LeaderRotation.next(open.get().leaderNode(), live);
-            if (next.isPresent()
-                    && !sealing.contains(id)
-                    && sealing.size() + seals.size() < SEALS_AT_ONCE) {
+            if (next.isPresent() && !sealing.contains(id)) {
                 Placement placement = ReplicaPlacement.next(view, topic, next.getAsInt(), live);
                 seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));
             }

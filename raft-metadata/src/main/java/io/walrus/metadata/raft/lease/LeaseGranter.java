@@ -1,6 +1,8 @@
 package io.walrus.metadata.raft.lease;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
@@ -18,6 +20,7 @@ import io.walrus.metadata.raft.replication.StateHashes;
 import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +59,7 @@ public final class LeaseGranter {
     private final LongSupplier clock;
     private final SingleThreadExecutor executor;
     private final LeaseTable leases;
-    private final Function<BeginSeal, CompletableFuture<Outcome>> proposeSeal;
+    private final Function<MetadataCommand, CompletableFuture<Outcome>> propose;
     private final TreeMap<Integer, Long> lastIndexByNode = new TreeMap<>();
     private final Map<Integer, Long> heardNanos = new HashMap<>();
     private final Map<String, Long> claimedNanos = new HashMap<>();
@@ -66,7 +69,8 @@ public final class LeaseGranter {
     private long servedTerm = -1;
     private long confirmation;
     private boolean confirming;
-    private boolean spreading;
+    private boolean isRaisingLevel;
+    private boolean hasLoggedFailedSeal;
 
     private long confirmingSinceNanos;
 
@@ -87,7 +91,7 @@ public final class LeaseGranter {
             LeaseTerms terms,
             LongSupplier clock,
             SingleThreadExecutor executor,
-            Function<BeginSeal, CompletableFuture<Outcome>> proposeSeal) {
+            Function<MetadataCommand, CompletableFuture<Outcome>> propose) {
         this.raftNode = raftNode;
         this.earlier = earlier;
         this.features = features;
@@ -98,9 +102,15 @@ public final class LeaseGranter {
         this.clock = clock;
         this.executor = executor;
         this.leases = new LeaseTable(terms, clock.getAsLong());
-        this.proposeSeal = proposeSeal;
+        this.propose = propose;
         this.takeovers = new Takeovers(leases, this::seal);
-        published.onChange(change -> executor.execute(() -> takeovers.onChange(change)));
+        // A new leader looks at all topics, so a follower need not track changes.
+        published.onChange(
+                change -> {
+                    if (stateMachine.leaderTerm() >= 0) {
+                        executor.execute(() -> takeovers.onChange(change));
+                    }
+                });
     }
 
     /** A heartbeat that came in at that time of this node's clock; the answer may come later. */
@@ -139,56 +149,75 @@ public final class LeaseGranter {
             dropped.forEach(w -> w.reply().accept(refused("this node is no longer the leader")));
             return;
         }
-        // An answer that never came must not silence the next ones.
-        spreading = false;
+        hasLoggedFailedSeal = false;
         earlier.ask();
         confirm();
         takeovers.tick(published.view(), clock.getAsLong());
     }
 
     /**
-     * Decides about a proposal that reached the leader, and puts it into the log; empty if nobody
-     * can say what becomes of it.
+     * Decides about each proposal of a request, puts those that it admits into the log as one
+     * entry, and returns all outcomes in order.
      *
      * <p>What takes something away from a node that may hold a lease is refused. Otherwise the node
      * is fenced, so that it gets no lease before the outcome is in the state: from there on its own
      * view shows that it lost the segment.
      */
-    public CompletableFuture<Optional<Outcome>> accept(Proposal proposal) {
-        Optional<Outcome> notUnderstood = features.refusalOf(proposal.command());
-        if (notUnderstood.isPresent()) {
-            return CompletableFuture.completedFuture(notUnderstood);
+    public CompletableFuture<List<Outcome>> accept(List<Proposal> proposals) {
+        boolean leads = leads();
+        List<Optional<Outcome>> refusals = new ArrayList<>(proposals.size());
+        List<Proposal> admitted = new ArrayList<>(proposals.size());
+        for (Proposal proposal : proposals) {
+            Optional<Outcome> refusal =
+                    features.refusalOf(proposal.command())
+                            .or(
+                                    () ->
+                                            takeovers.admit(
+                                                    proposal,
+                                                    published.view(),
+                                                    this::isKnownThere,
+                                                    leads,
+                                                    clock.getAsLong()));
+            refusals.add(refusal);
+            if (refusal.isEmpty()) {
+                admitted.add(proposal);
+            }
         }
-        Optional<Outcome> leaseHeld =
-                takeovers.admit(
-                        proposal, published.view(), this::isKnownThere, leads(), clock.getAsLong());
-        if (leaseHeld.isPresent()) {
-            return CompletableFuture.completedFuture(leaseHeld);
+        return append(admitted).thenApply(outcomes -> merged(refusals, outcomes.iterator()));
+    }
+
+    private static List<Outcome> merged(
+            List<Optional<Outcome>> refusals, Iterator<Outcome> ofAdmitted) {
+        List<Outcome> outcomes = new ArrayList<>(refusals.size());
+        refusals.forEach(refusal -> outcomes.add(refusal.orElseGet(ofAdmitted::next)));
+        return outcomes;
+    }
+
+    private CompletableFuture<List<Outcome>> append(List<Proposal> admitted) {
+        if (admitted.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
         }
-        CompletableFuture<Optional<Outcome>> result = raftNode.append(proposal);
+        int topicsBefore = published.view().topics().size();
+        CompletableFuture<List<Outcome>> result = raftNode.append(admitted);
         result.thenAcceptAsync(
-                outcome -> outcome.ifPresent(known -> takeovers.decided(proposal.id())), executor);
+                outcomes -> {
+                    if (!(outcomes.get(0) instanceof Outcome.Unknown)) {
+                        admitted.forEach(proposal -> takeovers.decided(proposal.id()));
+                    }
+                    if (published.view().topics().size() > topicsBefore) {
+                        useBatchesIfDue();
+                    }
+                },
+                executor);
         return result;
     }
 
-    /**
-     * Something was applied here: the followers hear of it now, and not with the library's next
-     * heartbeat, because the next leader of a segment waits for exactly that. One round at a time;
-     * what is applied meanwhile goes with the next.
-     */
-    public void spread() {
-        if (spreading || !leads()) {
-            return;
-        }
-        spreading = true;
-        long version = published.view().version();
-        raftNode.confirmLeadership(isConfirmed -> executor.execute(() -> spreadTo(version)));
-    }
-
-    private void spreadTo(long version) {
-        spreading = false;
-        if (published.view().version() != version) {
-            spread();
+    /** While a member is too old, the proposal is refused before it reaches the log. */
+    private void useBatchesIfDue() {
+        if (!isRaisingLevel && FeatureLevel.isBatchingDue(published.view())) {
+            isRaisingLevel = true;
+            propose.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES))
+                    .whenCompleteAsync((outcome, failure) -> isRaisingLevel = false, executor);
         }
     }
 
@@ -257,7 +286,6 @@ public final class LeaseGranter {
             lastIndexByNode.clear();
             heardNanos.clear();
             claimedNanos.clear();
-            spreading = false;
         }
         return true;
     }
@@ -329,14 +357,16 @@ public final class LeaseGranter {
                 == KnownMembers.Claim.KNOWN;
     }
 
+    /**
+     * Thousands of seals can fail for one reason, so one failure is logged per heartbeat period.
+     */
     private void seal(BeginSeal begin) {
-
-        proposeSeal
-                .apply(begin)
+        propose.apply(begin)
                 .whenCompleteAsync(
                         (outcome, failure) -> {
                             takeovers.sealEnded(begin);
-                            if (failure != null || !outcome.isApplied()) {
+                            if ((failure != null || !outcome.isApplied()) && !hasLoggedFailedSeal) {
+                                hasLoggedFailedSeal = true;
                                 LOG.log(
                                         System.Logger.Level.WARNING,
                                         "Takeover of {0}: {1}",

@@ -16,6 +16,7 @@ import io.walrus.metadata.raft.membership.MemberRemoval;
 import io.walrus.metadata.raft.membership.MemberRequests;
 import io.walrus.metadata.raft.membership.RemovalCheck;
 import io.walrus.metadata.raft.replication.BootWitness;
+import io.walrus.metadata.raft.replication.CatchUps;
 import io.walrus.metadata.raft.replication.FeatureGate;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.LeaderContacts;
@@ -29,6 +30,7 @@ import io.walrus.metadata.raft.replication.SingleThreadExecutor;
 import io.walrus.metadata.raft.replication.StateHashes;
 import io.walrus.metadata.raft.storage.MemberDirectory;
 import io.walrus.metadata.raft.storage.StoreIdentity;
+import io.walrus.metadata.raft.transport.CommitNotices;
 import io.walrus.metadata.raft.transport.IncomingCall;
 import io.walrus.metadata.raft.transport.MemberPort;
 import io.walrus.metadata.raft.transport.PortMessages;
@@ -49,8 +51,9 @@ import java.util.function.Supplier;
 public final class ClusterMember {
     private static final System.Logger LOG = System.getLogger(ClusterMember.class.getName());
     private static final long SNAPSHOT_RETRY_MILLIS = 10_000;
-    private static final long CATCH_UP_ATTEMPT_MILLIS = 2_000;
-    private static final long CATCH_UP_RETRY_MILLIS = 50;
+
+    /** A snapshot takes longer with more topics, so each this many add one interval between two. */
+    private static final int TOPICS_PER_SNAPSHOT_INTERVAL = 20_000;
 
     final StoreIdentity identity;
     public final RaftNode raftNode;
@@ -72,6 +75,7 @@ public final class ClusterMember {
     private final MemberRemoval removal;
     private final MetadataCodec codec = new MetadataCodec();
     private final PendingRequests pending;
+    private final CatchUps catchUps;
     private boolean snapshotUnderWay;
 
     ClusterMember(
@@ -93,6 +97,7 @@ public final class ClusterMember {
         this.members = members;
         this.published = published;
         StateHashes hashes = new StateHashes();
+        CommitNotices notices = new CommitNotices(port);
         this.contacts = new LeaderContacts(options.nanoClock());
         this.stateMachine =
                 new MetadataStateMachine(
@@ -101,7 +106,7 @@ public final class ClusterMember {
                         contacts,
                         threads.work(),
                         onRoleChange,
-                        () -> executor.execute(() -> leader().spread()),
+                        notices,
                         onFailure);
         this.raftNode =
                 new RaftNode(
@@ -109,6 +114,7 @@ public final class ClusterMember {
                         identity,
                         options,
                         port,
+                        notices,
                         stateMachine,
                         threads.work(),
                         onFailure);
@@ -133,8 +139,9 @@ public final class ClusterMember {
                             }
 
                             @Override
-                            public CompletableFuture<Optional<Outcome>> accept(Proposal proposal) {
-                                return leader().accept(proposal);
+                            public CompletableFuture<List<Outcome>> accept(
+                                    List<Proposal> proposals) {
+                                return leader().accept(proposals);
                             }
                         });
         FeatureGate features = new FeatureGate(members, published);
@@ -179,6 +186,7 @@ public final class ClusterMember {
                 new RemovalCheck(
                         identity, raftNode, members, options, executor, port, published, address);
         this.pending = new PendingRequests(executor);
+        this.catchUps = new CatchUps(raftNode, pending, executor, options.proposalTimeoutMillis());
         this.requests =
                 new MemberRequests(
                         identity,
@@ -200,7 +208,7 @@ public final class ClusterMember {
     void start() {
         new PortRpcServer(port, contacts::note).register();
         raftNode.start();
-        port.handle(PortNames.PROPOSE, call -> executor.execute(() -> proposed(call)));
+        port.handle(PortNames.PROPOSE, this::proposed);
         port.handle(PortNames.HEARTBEAT, heartbeats::received);
         port.handle(PortNames.EARLIER_LEADER, earlierLeaders::asked);
         port.handle(PortNames.IS_MEMBER, call -> executor.execute(() -> isMemberAsked(call)));
@@ -241,34 +249,13 @@ public final class ClusterMember {
 
     /** Any thread. */
     public CompletableFuture<Boolean> catchUp() {
-        CompletableFuture<Boolean> result =
-                pending.ask(this::askForTheNewest, unanswered -> unanswered.complete(false));
-        executor.later(options.proposalTimeoutMillis(), () -> result.complete(false));
-        return result;
+        return catchUps.catchUp();
     }
 
     /** This member stops: who waits for something here hears that it does not come. */
     void stopWaiting() {
         proposer.close();
         pending.close();
-    }
-
-    /** Nobody may lead at the moment: then it is asked again, until the time is up. */
-    private void askForTheNewest(CompletableFuture<Boolean> result) {
-        if (result.isDone()) {
-            return;
-        }
-        var attempt = new CompletableFuture<Boolean>();
-        raftNode.awaitNewest(attempt::complete);
-        executor.later(CATCH_UP_ATTEMPT_MILLIS, () -> attempt.complete(false));
-        attempt.thenAccept(
-                isReached -> {
-                    if (isReached) {
-                        result.complete(true);
-                    } else {
-                        executor.later(CATCH_UP_RETRY_MILLIS, () -> askForTheNewest(result));
-                    }
-                });
     }
 
     /** Any thread. */
@@ -291,7 +278,8 @@ public final class ClusterMember {
     }
 
     private void snapshotIfDue() {
-        long since = stateMachine.appliedIndex() - stateMachine.snapshotIndex();
+        long intervals = 1 + published.view().topics().size() / TOPICS_PER_SNAPSHOT_INTERVAL;
+        long since = stateMachine.sinceSnapshot() / intervals;
         if (snapshotUnderWay || since < options.snapshotEveryEntries() || raftNode.waitsForRoom()) {
             return;
         }
@@ -329,23 +317,20 @@ public final class ClusterMember {
         }
     }
 
+    /** Runs on a worker, so that decoding a large batch delays no lease. */
     private void proposed(IncomingCall call) {
+        List<Proposal> proposals = codec.decodeProposals(call.body());
+        executor.execute(() -> accept(call, proposals));
+    }
+
+    private void accept(IncomingCall call, List<Proposal> proposals) {
         if (!raftNode.isLeader()) {
             call.fail("not the leader");
             return;
         }
-        Proposal proposal = codec.decodeProposal(call.body());
-        leader.accept(proposal)
+        leader.accept(proposals)
                 .thenAccept(
-                        outcome ->
-                                call.reply(
-                                        PortNames.PROPOSE,
-                                        codec.encodeOutcome(
-                                                outcome.orElseGet(
-                                                        () ->
-                                                                new Outcome.Unknown(
-                                                                        proposal.id(),
-                                                                        "the leadership was lost")))));
+                        outcomes -> call.reply(PortNames.PROPOSE, codec.encodeOutcomes(outcomes)));
     }
 
     private void isMemberAsked(IncomingCall call) {

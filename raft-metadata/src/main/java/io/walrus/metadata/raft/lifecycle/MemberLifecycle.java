@@ -361,10 +361,10 @@ public final class MemberLifecycle {
                 .thenRunAsync(this::becameMember, executor)
                 .exceptionally(this::notMember);
         executor.execute(() -> join(started, node));
-        executor.every(options.heartbeatMillis(), started::tick);
-        executor.every(options.heartbeatMillis(), started.raftNode::keepElectionTimer);
         executor.every(
                 options.heartbeatMillis(),
+                started::tick,
+                started.raftNode::keepElectionTimer,
                 () ->
                         started.removalCheck.tick(
                                 this::mayHaveBeenRemoved, this::fail, () -> rejoin(started, node)));

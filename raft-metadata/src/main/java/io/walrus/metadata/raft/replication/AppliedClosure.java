@@ -4,36 +4,44 @@ import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Waits for one proposal that this leader put into the log. An empty result means that nobody can
- * say: the leadership was lost, and the entry may be committed by the next leader or not.
+ * Waits for the proposals of one entry that this leader put into the log. Their outcomes are
+ * unknown if the leadership was lost, because the next leader may still commit the entry.
  */
 final class AppliedClosure implements Closure {
-    private final Proposal proposal;
-    private final CompletableFuture<Optional<Outcome>> result = new CompletableFuture<>();
+    private final List<Proposal> proposals;
+    private final CompletableFuture<List<Outcome>> result = new CompletableFuture<>();
 
-    AppliedClosure(Proposal proposal) {
-        this.proposal = proposal;
+    AppliedClosure(List<Proposal> proposals) {
+        this.proposals = proposals;
     }
 
-    Proposal proposal() {
-        return proposal;
+    List<Proposal> proposals() {
+        return proposals;
     }
 
-    CompletableFuture<Optional<Outcome>> result() {
+    CompletableFuture<List<Outcome>> result() {
         return result;
     }
 
-    void applied(Outcome outcome) {
-        result.complete(Optional.of(outcome));
+    void applied(List<Outcome> outcomes) {
+        result.complete(outcomes);
     }
 
     /** The library calls it only when the entry was not applied here. */
     @Override
     public void run(Status status) {
-        result.complete(Optional.empty());
+        if (!result.isDone()) {
+            result.complete(
+                    proposals.stream()
+                            .<Outcome>map(
+                                    proposal ->
+                                            new Outcome.Unknown(
+                                                    proposal.id(), "the leadership was lost"))
+                            .toList());
+        }
     }
 }

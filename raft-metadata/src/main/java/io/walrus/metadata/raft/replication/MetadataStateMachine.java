@@ -10,14 +10,21 @@ import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.FullDisk;
 import io.walrus.metadata.raft.storage.StateFile;
+import io.walrus.metadata.raft.transport.CommitNotices;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -37,13 +44,14 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     private final LeaderContacts contacts;
     private final Executor snapshotWriter;
     private final Runnable onRoleChange;
-    private final Runnable onApplied;
+    private final CommitNotices notices;
     private final Consumer<Throwable> onFailure;
     private final MetadataCodec codec = new MetadataCodec();
     private final StateFile stateFile = new StateFile();
     private volatile long leaderTerm = -1;
     private volatile long appliedIndex;
     private volatile long snapshotIndex;
+    private volatile long snapshotVersion;
     private volatile Configuration members = new Configuration();
 
     public MetadataStateMachine(
@@ -52,14 +60,14 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             LeaderContacts contacts,
             Executor snapshotWriter,
             Runnable onRoleChange,
-            Runnable onApplied,
+            CommitNotices notices,
             Consumer<Throwable> onFailure) {
         this.published = published;
         this.hashes = hashes;
         this.contacts = contacts;
         this.snapshotWriter = snapshotWriter;
         this.onRoleChange = onRoleChange;
-        this.onApplied = onApplied;
+        this.notices = notices;
         this.onFailure = onFailure;
     }
 
@@ -72,8 +80,9 @@ public final class MetadataStateMachine extends StateMachineAdapter {
         return appliedIndex;
     }
 
-    public long snapshotIndex() {
-        return snapshotIndex;
+    /** The number of commands, or of entries if that is larger, that a restart would replay. */
+    public long sinceSnapshot() {
+        return Math.max(appliedIndex - snapshotIndex, published.view().version() - snapshotVersion);
     }
 
     /** The newest committed membership this node knows of; empty at first. */
@@ -89,6 +98,9 @@ public final class MetadataStateMachine extends StateMachineAdapter {
                 // The library may hand a batch out twice after an error: what is applied stays
                 // applied once.
                 if (entries.getIndex() > appliedIndex) {
+                    if (leaderTerm >= 0) {
+                        notices.committed(entries.getTerm(), entries.getIndex());
+                    }
                     state = applyOne(state, entries);
                     appliedIndex = entries.getIndex();
                 }
@@ -104,24 +116,34 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             entries.setErrorAndRollback(1, new Status(RaftError.ESTATEMACHINE, String.valueOf(e)));
             onFailure.accept(e);
         }
-        if (leaderTerm >= 0) {
-            onApplied.run();
-        }
     }
 
-    private ClusterMetadata applyOne(ClusterMetadata state, Iterator entries) {
+    /** Applies the proposals of one entry in order, and publishes them as one change. */
+    private ClusterMetadata applyOne(ClusterMetadata before, Iterator entries) {
         AppliedClosure closure = entries.done() instanceof AppliedClosure waiting ? waiting : null;
-        Proposal proposal =
+        List<Proposal> proposals =
                 closure != null
-                        ? closure.proposal()
-                        : codec.decodeProposal(FileLogStorage.bytesOf(entries.getData()));
-        ClusterMetadata.Transition step = state.apply(proposal);
-        hashLater(step.next());
-        published.publish(ViewChange.of(state, proposal.command(), step.next()));
-        if (closure != null) {
-            closure.applied(step.outcome());
+                        ? closure.proposals()
+                        : codec.decodeProposals(FileLogStorage.bytesOf(entries.getData()));
+        List<Outcome> outcomes = new ArrayList<>(proposals.size());
+        Set<String> topics = new HashSet<>();
+        boolean isWhole = false;
+        ClusterMetadata state = before;
+        for (Proposal proposal : proposals) {
+            ClusterMetadata.Transition step = state.apply(proposal);
+            Optional<Set<String>> changed =
+                    ViewChange.of(state, proposal.command(), step.next()).topics();
+            changed.ifPresent(topics::addAll);
+            isWhole |= changed.isEmpty();
+            outcomes.add(step.outcome());
+            state = step.next();
+            hashLater(state);
         }
-        return step.next();
+        published.publish(new ViewChange(state, isWhole ? Optional.empty() : Optional.of(topics)));
+        if (closure != null) {
+            closure.applied(outcomes);
+        }
+        return state;
     }
 
     /**
@@ -156,6 +178,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
                                             "cannot add the state file to the snapshot");
                         }
                         snapshotIndex = index;
+                        snapshotVersion = captured.version();
                     } catch (IOException | RuntimeException e) {
                         status = failedSnapshot(e);
                     }
@@ -181,6 +204,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             published.publish(loaded);
             appliedIndex = index;
             snapshotIndex = index;
+            snapshotVersion = loaded.version();
             return true;
         } catch (IOException | RuntimeException e) {
             LOG.log(

@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.replication;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
@@ -11,7 +12,6 @@ import io.walrus.metadata.raft.storage.StoreIdentity;
 import io.walrus.metadata.raft.transport.MemberPort;
 import io.walrus.metadata.raft.transport.PeerConnection;
 import io.walrus.metadata.raft.transport.PortException;
-import io.walrus.metadata.raft.transport.PortFrame;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -31,11 +32,18 @@ import java.util.concurrent.TimeUnit;
  * applies an id once: so sending it again within its time is safe, and after its time is up nobody
  * sends it again. Fewer proposals are in flight than the state remembers outcomes, so none of them
  * can be forgotten while it is still being sent.
+ *
+ * <p>At {@link FeatureLevel#BATCHES}, the proposals that are waiting are sent together and become
+ * one Raft entry. Each keeps its own id and outcome, so a retry may be part of a different batch.
  */
 public final class Proposer {
-    private static final int QUEUE_MAX = 10_000;
+    private static final int QUEUE_MAX = 200_000;
     private static final int COMMAND_BYTES_MAX = 1 << 20;
     private static final int WINDOW = ProposalHistory.OUTCOMES_MAX - 28;
+    private static final int BATCHED_WINDOW = ProposalHistory.BATCHED_OUTCOMES_MAX - 24;
+    private static final int BATCH_PROPOSALS_MAX = BATCHED_WINDOW / 2;
+    private static final int BATCH_BYTES_MAX = 256 << 10;
+    private static final int BATCHES_IN_FLIGHT_MAX = 4;
     private static final long RETRY_MILLIS = 50;
     private static final long TRY_MILLIS = 1_000;
 
@@ -51,8 +59,22 @@ public final class Proposer {
     private final PublishedView published;
     private final Leadership leadership;
     private final MetadataCodec codec = new MetadataCodec();
+
+    /** Every proposal that may still time out, oldest first. */
+    private final Deque<Flight> byAge = new ArrayDeque<>();
+
+    /** The proposals that have no id yet, because the window is full. */
     private final Deque<Flight> queue = new ArrayDeque<>();
+
+    /** The proposals that have an id and no outcome, by sequence number. */
     private final TreeMap<Long, Flight> inFlight = new TreeMap<>();
+
+    private final Deque<Flight> toSend = new ArrayDeque<>();
+    private final List<Flight> toRetry = new ArrayList<>();
+    private final List<List<Flight>> unanswered = new ArrayList<>();
+    private boolean isPumpScheduled;
+    private boolean isTimeoutScheduled;
+
     private long nextSequence;
     private boolean closed;
 
@@ -64,8 +86,8 @@ public final class Proposer {
         /** Whether the leader is this node. */
         boolean isHere();
 
-        /** Decides and appends here; empty if nobody can say what became of it. */
-        CompletableFuture<Optional<Outcome>> accept(Proposal proposal);
+        /** Decides and appends here, and returns the outcomes in order. */
+        CompletableFuture<List<Outcome>> accept(List<Proposal> proposals);
     }
 
     /** One proposal from its call to its outcome. */
@@ -114,11 +136,10 @@ public final class Proposer {
     /** Owning thread: everything that waits is answered now. */
     public void close() {
         closed = true;
-        List<Flight> left = new ArrayList<>(queue);
-        left.addAll(inFlight.values());
+        byAge.forEach(flight -> giveUp(flight, RefusalCode.CLOSED, "this member is stopped"));
+        byAge.clear();
         queue.clear();
         inFlight.clear();
-        left.forEach(flight -> giveUp(flight, RefusalCode.CLOSED, "this member is stopped"));
     }
 
     private void enqueue(Flight flight) {
@@ -128,24 +149,48 @@ public final class Proposer {
             giveUp(flight, RefusalCode.TOO_MUCH, queue.size() + " proposals are waiting");
         } else {
             queue.add(flight);
-            executor.later(timeoutMillis, () -> timedOut(flight));
-            pump();
+            byAge.add(flight);
+            scheduleTimeout();
+            schedulePump();
+        }
+    }
+
+    /** The pump runs after the calls that have already reached this thread, and takes them all. */
+    private void schedulePump() {
+        if (!isPumpScheduled) {
+            isPumpScheduled = true;
+            executor.execute(this::pump);
         }
     }
 
     private void pump() {
-        while (!queue.isEmpty() && isInWindow()) {
-            Flight flight = queue.poll();
-            long sequence = nextSequence++;
-            flight.proposal =
-                    new Proposal(new ProposalId(nodeId, storeId, sequence), flight.command);
-            flight.body = codec.encodeProposal(flight.proposal);
-            inFlight.put(sequence, flight);
-            if (flight.body.length > COMMAND_BYTES_MAX) {
-                finish(flight, tooLong(flight.body.length));
-            } else {
-                send(flight);
+        isPumpScheduled = false;
+        while (!byAge.isEmpty() && byAge.peek().outcome.isDone()) {
+            byAge.poll();
+        }
+        boolean isBatching = published.view().featureLevel() >= FeatureLevel.BATCHES;
+        while (!queue.isEmpty() && isInWindow(isBatching)) {
+            number(queue.poll());
+        }
+        // A batch whose proposals time out no longer holds up the next one.
+        unanswered.removeIf(batch -> batch.get(0).outcome.isDone());
+        while (!toSend.isEmpty() && (!isBatching || unanswered.size() < BATCHES_IN_FLIGHT_MAX)) {
+            List<Flight> batch = takeBatch(isBatching ? BATCH_PROPOSALS_MAX : 1);
+            if (!batch.isEmpty()) {
+                send(batch);
             }
+        }
+    }
+
+    private void number(Flight flight) {
+        long sequence = nextSequence++;
+        flight.proposal = new Proposal(new ProposalId(nodeId, storeId, sequence), flight.command);
+        flight.body = codec.encodeProposal(flight.proposal);
+        if (flight.body.length > COMMAND_BYTES_MAX) {
+            flight.outcome.complete(tooLong(flight.body.length));
+        } else {
+            inFlight.put(sequence, flight);
+            toSend.add(flight);
         }
     }
 
@@ -156,66 +201,92 @@ public final class Proposer {
                 Integer.toString(length));
     }
 
-    private boolean isInWindow() {
-        return inFlight.isEmpty() || nextSequence - inFlight.firstKey() < WINDOW;
+    /**
+     * The state refuses a proposal that is older than a full history. Batches can overtake each
+     * other, so the window widens only once the history starts before everything in flight.
+     */
+    private boolean isInWindow(boolean isBatching) {
+        if (inFlight.isEmpty()) {
+            return true;
+        }
+        long oldest = inFlight.firstKey();
+        return nextSequence - oldest < WINDOW
+                || (isBatching
+                        && nextSequence - oldest < BATCHED_WINDOW
+                        && historyStartsBy(oldest));
     }
 
-    private void send(Flight flight) {
-        if (flight.outcome.isDone()) {
-            return;
+    private boolean historyStartsBy(long sequence) {
+        ProposalHistory history = published.view().proposals().get(nodeId);
+        return history != null
+                && history.storeId().equals(storeId)
+                && history.outcomes().firstKey() <= sequence;
+    }
+
+    /** Skips the proposals that have timed out, or whose outcome the view already shows. */
+    private List<Flight> takeBatch(int countMax) {
+        List<Flight> batch = new ArrayList<>();
+        int bytes = 0;
+        while (!toSend.isEmpty() && batch.size() < countMax && bytes < BATCH_BYTES_MAX) {
+            Flight flight = toSend.poll();
+            Optional<Outcome> seen = published.view().outcomeOf(flight.proposal.id());
+            if (seen.isPresent()) {
+                finish(flight, seen.get());
+            } else if (!flight.outcome.isDone()) {
+                batch.add(flight);
+                bytes += flight.body.length;
+            }
         }
-        Optional<Outcome> seen = published.view().outcomeOf(flight.proposal.id());
-        if (seen.isPresent()) {
-            finish(flight, seen.get());
-            return;
-        }
-        if (leadership.isHere()) {
-            sendHere(flight);
-            return;
-        }
+        return batch;
+    }
+
+    private void send(List<Flight> batch) {
+        boolean isHere = leadership.isHere();
         Optional<String> leader = leadership.name();
-        if (leader.isEmpty()) {
-            retry(flight, "no leader is known");
+        if (!isHere && leader.isEmpty()) {
+            batch.forEach(flight -> retry(flight, "no leader is known"));
             return;
         }
-        flight.onTheWay = true;
-        port.callMember(
-                        new PeerConnection.Callee(leader.get(), flight.command.featureLevel()),
+        batch.forEach(flight -> flight.onTheWay = true);
+        unanswered.add(batch);
+        CompletableFuture<List<Outcome>> outcomes =
+                isHere
+                        ? leadership.accept(batch.stream().map(flight -> flight.proposal).toList())
+                        : call(leader.get(), batch);
+        outcomes.whenCompleteAsync(
+                (answers, failure) -> answered(batch, answers, failure), executor);
+    }
+
+    private CompletableFuture<List<Outcome>> call(String leader, List<Flight> batch) {
+        int level = batch.size() > 1 ? FeatureLevel.BATCHES : batch.get(0).command.featureLevel();
+        return port.callMember(
+                        new PeerConnection.Callee(leader, level),
                         PortNames.PROPOSE,
-                        flight.body,
+                        MetadataCodec.batchOf(batch.stream().map(flight -> flight.body).toList()),
                         Math.min(TRY_MILLIS, timeoutMillis))
-                .whenCompleteAsync((reply, failure) -> answered(flight, reply, failure), executor);
+                .thenApplyAsync(reply -> codec.decodeOutcomes(reply.body()), executor);
     }
 
-    private void sendHere(Flight flight) {
-        flight.onTheWay = true;
-        leadership
-                .accept(flight.proposal)
-                .whenCompleteAsync(
-                        (outcome, failure) -> {
-                            flight.onTheWay = false;
-                            if (failure == null && outcome.isPresent()) {
-                                finish(flight, outcome.get());
-                            } else {
-                                flight.mayHaveHappened = true;
-                                retry(flight, "the leadership was lost");
-                            }
-                        },
-                        executor);
+    private void answered(List<Flight> batch, List<Outcome> outcomes, Throwable failure) {
+        unanswered.remove(batch);
+        for (int at = 0; at < batch.size(); at++) {
+            Flight flight = batch.get(at);
+            flight.onTheWay = false;
+            if (failure != null) {
+                failed(
+                        flight,
+                        failure instanceof CompletionException ? failure.getCause() : failure);
+            } else if (outcomes.get(at) instanceof Outcome.Unknown unknown) {
+                flight.mayHaveHappened = true;
+                retry(flight, unknown.detail());
+            } else {
+                finish(flight, outcomes.get(at));
+            }
+        }
+        schedulePump();
     }
 
-    private void answered(Flight flight, PortFrame reply, Throwable failure) {
-        flight.onTheWay = false;
-        Outcome outcome = failure == null ? codec.decodeOutcome(reply.body()) : null;
-        if (outcome instanceof Outcome.Unknown unknown) {
-            flight.mayHaveHappened = true;
-            retry(flight, unknown.detail());
-            return;
-        }
-        if (outcome != null) {
-            finish(flight, outcome);
-            return;
-        }
+    private void failed(Flight flight, Throwable failure) {
         if (failure instanceof PortException old && old.kind() == PortException.Kind.TOO_OLD) {
             finish(
                     flight,
@@ -233,9 +304,16 @@ public final class Proposer {
 
     private void retry(Flight flight, String why) {
         flight.lastFailure = why;
-        if (!flight.outcome.isDone()) {
-            executor.later(RETRY_MILLIS, () -> send(flight));
+        if (toRetry.isEmpty()) {
+            executor.later(RETRY_MILLIS, this::sendAgain);
         }
+        toRetry.add(flight);
+    }
+
+    private void sendAgain() {
+        toSend.addAll(toRetry);
+        toRetry.clear();
+        pump();
     }
 
     /** Applied is told when this node's own view shows it; if that takes too long, Unknown is. */
@@ -250,8 +328,9 @@ public final class Proposer {
         if (inFlight.remove(flight.proposal.id().sequence()) == null) {
             return;
         }
-        pump();
-        if (outcome instanceof Outcome.Applied applied) {
+        schedulePump();
+        if (outcome instanceof Outcome.Applied applied
+                && published.view().version() < applied.version()) {
             flight.mayHaveHappened = true;
             flight.lastFailure = "it was applied, and this node's view does not show it yet";
             published.whenVersion(applied.version(), () -> flight.outcome.complete(outcome));
@@ -260,20 +339,38 @@ public final class Proposer {
         }
     }
 
-    private void timedOut(Flight flight) {
-        if (flight.outcome.isDone()) {
-            return;
+    /** One timer serves all proposals, since they time out in the order of their calls. */
+    private void scheduleTimeout() {
+        if (!isTimeoutScheduled && !byAge.isEmpty()) {
+            isTimeoutScheduled = true;
+            executor.later(timeoutMillis - waitedMillis(byAge.peek()), this::timeOutOldest);
         }
-        queue.remove(flight);
-        if (flight.proposal != null) {
-            inFlight.remove(flight.proposal.id().sequence());
+    }
+
+    private void timeOutOldest() {
+        isTimeoutScheduled = false;
+        while (!byAge.isEmpty()
+                && (byAge.peek().outcome.isDone() || waitedMillis(byAge.peek()) >= timeoutMillis)) {
+            Flight flight = byAge.poll();
+            if (flight.outcome.isDone()) {
+                continue;
+            }
+            if (flight.proposal == null) {
+                queue.remove(flight);
+            } else {
+                inFlight.remove(flight.proposal.id().sequence());
+            }
+            giveUp(
+                    flight,
+                    RefusalCode.NO_LEADER,
+                    flight.lastFailure + " after " + waitedMillis(flight) + " ms");
         }
-        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - flight.startedNanos);
-        giveUp(
-                flight,
-                RefusalCode.NO_LEADER,
-                flight.lastFailure + " after " + waitedMillis + " ms");
-        pump();
+        scheduleTimeout();
+        schedulePump();
+    }
+
+    private static long waitedMillis(Flight flight) {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - flight.startedNanos);
     }
 
     private void giveUp(Flight flight, RefusalCode code, String why) {

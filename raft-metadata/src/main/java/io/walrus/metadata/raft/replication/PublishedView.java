@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 public final class PublishedView {
     private static final System.Logger LOG = System.getLogger(PublishedView.class.getName());
 
-    /** More of them at once are told as a change of everything. */
+    /** If this many more names than there are topics are waiting, everything counts as changed. */
     private static final int UNTOLD_MAX = 1_000;
 
     private final Executor owner;
@@ -79,7 +79,7 @@ public final class PublishedView {
     }
 
     private void note(String topic) {
-        if (untold.size() >= UNTOLD_MAX) {
+        if (untold.size() >= UNTOLD_MAX + view.topics().size()) {
             isAllUntold = true;
         }
         if (!isAllUntold) {

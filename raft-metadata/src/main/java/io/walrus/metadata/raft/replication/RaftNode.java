@@ -34,6 +34,7 @@ import io.walrus.metadata.raft.storage.FileSnapshotStorage;
 import io.walrus.metadata.raft.storage.FileVoteStorage;
 import io.walrus.metadata.raft.storage.MemberDirectory;
 import io.walrus.metadata.raft.storage.StoreIdentity;
+import io.walrus.metadata.raft.transport.CommitNotices;
 import io.walrus.metadata.raft.transport.MemberPort;
 import io.walrus.metadata.raft.transport.PortNodeOptions;
 import java.nio.ByteBuffer;
@@ -54,8 +55,12 @@ import java.util.function.Consumer;
  */
 public final class RaftNode {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
+    static final String GROUP_PREFIX = "walrus-";
     private static final long LOG_FILE_BYTES_MAX = 4 << 20;
     private static final long STOP_MILLIS_MAX = 10_000;
+
+    /** Followers also hear from the leader whenever it confirms a lease. */
+    private static final int HEARTBEATS_PER_ELECTION_TIMEOUT = 5;
 
     /** Not the -1 of a state machine that does not lead. */
     private static final long NONE_BEGUN = -2;
@@ -83,6 +88,7 @@ public final class RaftNode {
             StoreIdentity identity,
             RaftMetadataOptions settings,
             MemberPort port,
+            CommitNotices notices,
             MetadataStateMachine stateMachine,
             Executor work,
             Consumer<Throwable> onFailure) {
@@ -97,7 +103,7 @@ public final class RaftNode {
         this.log = new FileLogStorage(directory.log(), LOG_FILE_BYTES_MAX, onFailure);
         RaftOptions raft = raftOptions(settings);
         this.snapshots = new FileSnapshotStorage(directory.snapshots(), raft);
-        this.options = nodeOptions(settings, raft, port, directory);
+        this.options = nodeOptions(settings, raft, new PortNodeOptions(port, notices), directory);
     }
 
     /** Loads the state on disk and takes part; blocking. */
@@ -107,7 +113,7 @@ public final class RaftNode {
         log.check();
         snapshots.check();
         NodeManager.getInstance().addAddress(self.getEndpoint());
-        String group = "walrus-" + identity.clusterId();
+        String group = GROUP_PREFIX + identity.clusterId();
         SuspendSignal.loadJRaftWithoutHandler();
         node = RaftServiceFactory.createRaftNode(group, self);
         if (!node.init(options)) {
@@ -123,7 +129,7 @@ public final class RaftNode {
         for (long index = log.getFirstLogIndex(); index <= last; index++) {
             LogEntry entry = log.getEntry(index);
             if (entry != null && entry.getType() == EntryType.ENTRY_TYPE_DATA) {
-                codec.registrationIn(FileLogStorage.dataOf(entry)).ifPresent(registered);
+                codec.registrationsIn(FileLogStorage.dataOf(entry)).forEach(registered);
             }
         }
     }
@@ -214,12 +220,12 @@ public final class RaftNode {
     }
 
     /**
-     * Puts the proposal into the log; leader only. Empty when it may or may not be committed; fails
-     * when it certainly is not.
+     * Puts the proposals into the log as one entry, and returns their outcomes in order; leader
+     * only.
      */
-    public CompletableFuture<Optional<Outcome>> append(Proposal proposal) {
-        AppliedClosure closure = new AppliedClosure(proposal);
-        node.apply(new Task(ByteBuffer.wrap(codec.encodeProposal(proposal)), closure));
+    public CompletableFuture<List<Outcome>> append(List<Proposal> proposals) {
+        AppliedClosure closure = new AppliedClosure(proposals);
+        node.apply(new Task(ByteBuffer.wrap(codec.encodeProposals(proposals)), closure));
         return closure.result();
     }
 
@@ -371,6 +377,7 @@ public final class RaftNode {
         raft.setReplicatorPipeline(false);
         raft.setMaxElectionDelayMs(Math.max(50, settings.electionTimeoutMillis() * 2 / 5));
         raft.setDisruptorBufferSize(1024);
+        raft.setElectionHeartbeatFactor(HEARTBEATS_PER_ELECTION_TIMEOUT);
         raft.setSync(true);
         return raft;
     }
@@ -378,9 +385,8 @@ public final class RaftNode {
     private PortNodeOptions nodeOptions(
             RaftMetadataOptions settings,
             RaftOptions raft,
-            MemberPort port,
+            PortNodeOptions node,
             MemberDirectory directory) {
-        PortNodeOptions node = new PortNodeOptions(port);
         node.setRaftOptions(raft);
         node.setServiceFactory(storages());
         node.setFsm(stateMachine);
@@ -394,11 +400,10 @@ public final class RaftNode {
         node.setRpcDefaultTimeout(2000);
         node.setRpcProcessorThreadPoolSize(6);
         node.setTimerPoolSize(2);
-        node.setSharedTimerPool(true);
-        node.setSharedElectionTimer(true);
-        node.setSharedVoteTimer(true);
-        node.setSharedStepDownTimer(true);
-        node.setSharedSnapshotTimer(true);
+        // No read relies on this lease. It only decides when a leader without a majority steps
+        // down.
+        node.setLeaderLeaseTimeRatio(100);
+
         node.setAppendEntriesExecutors(appendThreads);
         boolean isFounding = identity.stage() == StoreIdentity.Stage.FOUNDING;
         node.setInitialConf(isFounding ? new Configuration(List.of(self)) : new Configuration());

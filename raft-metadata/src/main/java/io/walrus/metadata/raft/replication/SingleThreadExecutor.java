@@ -1,11 +1,13 @@
 package io.walrus.metadata.raft.replication;
 
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /** One thread that runs tasks in order, and timers. What a task throws is logged. */
 public final class SingleThreadExecutor implements Executor {
@@ -44,9 +46,14 @@ public final class SingleThreadExecutor implements Executor {
         }
     }
 
-    public void every(long periodMillis, Runnable task) {
+    /** Runs the tasks in order, with one wake-up for all of them. */
+    public void every(long periodMillis, Runnable... tasks) {
+        List<Runnable> all = Stream.of(tasks).map(SingleThreadExecutor::guarded).toList();
         thread.scheduleWithFixedDelay(
-                guarded(task), periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+                () -> all.forEach(Runnable::run),
+                periodMillis,
+                periodMillis,
+                TimeUnit.MILLISECONDS);
     }
 
     public ScheduledThreadPoolExecutor timer() {

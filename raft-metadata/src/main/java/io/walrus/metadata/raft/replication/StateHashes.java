@@ -11,18 +11,29 @@ import java.util.TreeMap;
 
 /**
  * Hashes of the state at every {@value #EVERY}th version, to be compared between nodes: a state
- * machine that is not the same everywhere is found before it does harm. Thread-safe.
+ * machine that is not the same everywhere is found before it does harm. A large state is hashed at
+ * every second, fourth or eighth of these versions and so on, so that the cost per command stays
+ * constant. Thread-safe.
  */
 public final class StateHashes {
     public static final int EVERY = 1000;
     private static final int KEPT = 16;
+
+    /** Every heartbeat reply carries this many hashes. */
+    private static final int SENT = 4;
+
+    private static final long COMMANDS_PER_TOPIC = 8;
 
     private final MetadataCodec codec = new MetadataCodec();
     private final TreeMap<Long, Long> hashes = new TreeMap<>();
 
     /** Whether the hash of that state is one of those to remember. */
     static boolean isDue(ClusterMetadata state) {
-        return state.version() % EVERY == 0;
+        long period = EVERY;
+        while (period < COMMANDS_PER_TOPIC * state.topics().size()) {
+            period *= 2;
+        }
+        return state.version() % period == 0;
     }
 
     /** Remembers the hash of a state that is due; takes as long as a snapshot. */
@@ -46,7 +57,7 @@ public final class StateHashes {
                 marks.add(new PortMessages.StateHash(entry.getKey(), entry.getValue()));
             }
         }
-        return marks;
+        return marks.subList(Math.max(0, marks.size() - SENT), marks.size());
     }
 
     /**

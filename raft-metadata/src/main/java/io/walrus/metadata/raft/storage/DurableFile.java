@@ -17,6 +17,9 @@ import java.nio.file.StandardOpenOption;
 public final class DurableFile {
     static final boolean IS_LINUX = System.getProperty("os.name", "").startsWith("Linux");
 
+    /** A channel copies each read or write through a direct buffer, which its thread then keeps. */
+    static final int IO_BYTES_MAX = 256 << 10;
+
     private DurableFile() {}
 
     /**
@@ -32,16 +35,20 @@ public final class DurableFile {
     }
 
     /** Writes and forces the content; whoever needs the name to be durable forces the directory. */
-    static void write(Path file, byte[] content) throws IOException {
+    static void write(Path file, byte[]... parts) throws IOException {
         try (FileChannel channel =
                 FileChannel.open(
                         file,
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(content);
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
+            for (byte[] part : parts) {
+                for (int at = 0; at < part.length; ) {
+                    at +=
+                            channel.write(
+                                    ByteBuffer.wrap(
+                                            part, at, Math.min(IO_BYTES_MAX, part.length - at)));
+                }
             }
             channel.force(true);
         }
@@ -82,6 +89,23 @@ public final class DurableFile {
             try (var channel = AsynchronousFileChannel.open(path, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
+        }
+    }
+
+    /**
+     * Opens a file for {@link #writeDurably}. On Linux each write syncs its own data, which skips
+     * the journal commit that a full sync spends on the modification time.
+     */
+    static RandomAccessFile openForDurableWrites(Path path) throws IOException {
+        return new RandomAccessFile(path.toFile(), IS_LINUX ? "rwd" : "rw");
+    }
+
+    /** Writes at the file's position; the bytes are durable when this method returns. */
+    static void writeDurably(RandomAccessFile file, Path path, byte[] bytes, int length)
+            throws IOException {
+        file.write(bytes, 0, length);
+        if (!IS_LINUX) {
+            force(file, path);
         }
     }
 

@@ -46,7 +46,7 @@ public final class LogFile {
     /** A new file whose header and name are durable. */
     static LogFile create(Path directory, long number, long nextIndex) throws IOException {
         Path path = pathOf(directory, number);
-        RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
+        RandomAccessFile file = DurableFile.openForDurableWrites(path);
         try {
             file.setLength(0);
             file.write(LogFormat.header(number, nextIndex).array());
@@ -85,7 +85,10 @@ public final class LogFile {
             }
             throw new LogDamagedException(path, 0, "the file header is damaged");
         }
-        RandomAccessFile file = new RandomAccessFile(path.toFile(), isReadOnly ? "r" : "rw");
+        RandomAccessFile file =
+                isReadOnly
+                        ? new RandomAccessFile(path.toFile(), "r")
+                        : DurableFile.openForDurableWrites(path);
         LogFile opened = new LogFile(number, path, file, LogFormat.HEADER_BYTES);
         opened.lastIndexEver = nextIndex - 1;
         try {
@@ -189,8 +192,7 @@ public final class LogFile {
         int start = (int) endPosition;
         LogFormat.sign(frame, number, start);
         file.seek(start);
-        file.write(frame.array(), 0, frame.limit());
-        DurableFile.force(file, path);
+        DurableFile.writeDurably(file, path, frame.array(), frame.limit());
         endPosition += frame.limit();
         allocatedEnd = Math.max(allocatedEnd, endPosition);
         lastIndexEver = Math.max(lastIndexEver, frame.getLong(9) + frame.getInt(17) - 1);

@@ -3,6 +3,7 @@ package io.walrus.metadata.raft.storage;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.codec.MetadataCodec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,15 +29,12 @@ public final class StateFile {
                         + " "
                         + Integer.toHexString(LogFormat.crc(json, 0, json.length))
                         + "\n";
-        byte[] headBytes = head.getBytes(StandardCharsets.US_ASCII);
-        byte[] content = Arrays.copyOf(headBytes, headBytes.length + json.length);
-        System.arraycopy(json, 0, content, headBytes.length, json.length);
-        DurableFile.write(file, content);
+        DurableFile.write(file, head.getBytes(StandardCharsets.US_ASCII), json);
     }
 
     /** Reads what was written, or says what is wrong with it. Blocking. */
     public ClusterMetadata read(Path file) throws IOException {
-        byte[] content = Files.readAllBytes(file);
+        byte[] content = contentOf(file);
         int lineEnd = 0;
         while (lineEnd < content.length && content[lineEnd] != '\n') {
             lineEnd++;
@@ -59,5 +57,15 @@ public final class StateFile {
             throw new LogDamagedException(file, jsonAt, "the checksum does not match");
         }
         return codec.decodeState(Arrays.copyOfRange(content, jsonAt, content.length));
+    }
+
+    private static byte[] contentOf(Path file) throws IOException {
+        byte[] content = new byte[Math.toIntExact(Files.size(file))];
+        try (InputStream in = Files.newInputStream(file)) {
+            for (int at = 0; at < content.length; at += DurableFile.IO_BYTES_MAX) {
+                in.readNBytes(content, at, Math.min(DurableFile.IO_BYTES_MAX, content.length - at));
+            }
+        }
+        return content;
     }
 }

@@ -62,9 +62,10 @@ public record StoredMetadata(
             }
             index = found;
             if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
-                Proposal proposal = codec.decodeProposal(FileLogStorage.dataOf(entry));
-                state = state.apply(proposal).next();
-                commands.add(proposal.command());
+                for (Proposal proposal : codec.decodeProposals(FileLogStorage.dataOf(entry))) {
+                    state = state.apply(proposal).next();
+                    commands.add(proposal.command());
+                }
             }
         }
         return new StoredMetadata(state, index, commands);

@@ -9,12 +9,19 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 public final class PortNodeOptions extends NodeOptions {
     private final MemberPort port;
 
-    public PortNodeOptions(MemberPort port) {
+    private final CommitNotices notices;
+
+    public PortNodeOptions(MemberPort port, CommitNotices notices) {
+        this.notices = notices;
         this.port = port;
     }
 
     MemberPort port() {
         return port;
+    }
+
+    CommitNotices notices() {
+        return notices;
     }
 
     @Override

@@ -25,10 +25,12 @@ import java.util.concurrent.TimeoutException;
 public final class PortRpcClient implements RpcClient {
     private ReplicatorGroup replicators;
     private MemberPort port;
+    private CommitNotices notices;
 
     @Override
     public boolean init(RpcOptions options) {
         port = ((PortNodeOptions) options).port();
+        notices = ((PortNodeOptions) options).notices();
         // The library registers its listener before init, when there is no port yet.
         port.onOpen(this::connected);
         return true;
@@ -114,6 +116,7 @@ public final class PortRpcClient implements RpcClient {
                             append.getTerm(),
                             storedIndex,
                             append.getCommittedIndex());
+            notices.stored(SnapshotUri.raftName(endpoint), append);
         }
     }
 

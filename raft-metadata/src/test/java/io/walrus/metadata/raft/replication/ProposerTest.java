@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Barrier;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
@@ -21,6 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +41,7 @@ final class ProposerTest {
     private final MemberPort port =
             new MemberPort(vertx, null, "", executor.timer(), threads.work(), 100);
     private final List<Proposal> log = new CopyOnWriteArrayList<>();
+    private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void close() throws InterruptedException {
@@ -159,6 +163,47 @@ final class ProposerTest {
         }
         all.forEach(one -> assertThat(Members.await(one).isApplied()).isTrue());
         assertThat(published.view().version()).isEqualTo(1_000);
+        assertThat(batchSizes).as("earlier releases cannot read a batch").containsOnly(1);
+    }
+
+    @Test
+    void batchWhoseReplyIsLostIsResentAndAppliedOnce() {
+        published.publish(
+                ClusterMetadata.EMPTY
+                        .apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES))
+                        .next());
+        // The leader is ahead of this node's view until the proposals arrive for the second time.
+        var leaderState = new AtomicReference<>(published.view());
+        Proposer proposer =
+                proposer(
+                        60_000,
+                        proposal -> {
+                            boolean isRepeated =
+                                    leaderState.get().outcomeOf(proposal.id()).isPresent();
+                            ClusterMetadata.Transition step = leaderState.get().apply(proposal);
+                            leaderState.set(step.next());
+                            if (isRepeated) {
+                                published.publish(step.next());
+                                return CompletableFuture.completedFuture(
+                                        Optional.of(step.outcome()));
+                            }
+                            return CompletableFuture.completedFuture(Optional.empty());
+                        });
+
+        List<CompletableFuture<Outcome>> all =
+                Members.await(
+                        CompletableFuture.supplyAsync(
+                                () ->
+                                        IntStream.range(0, 3_000)
+                                                .mapToObj(i -> proposer.propose(new Barrier()))
+                                                .toList(),
+                                executor));
+
+        assertThat(all.stream().map(Members::await))
+                .allMatch(Outcome::isApplied)
+                .doesNotHaveDuplicates();
+        assertThat(log).hasSizeGreaterThan(3_000);
+        assertThat(batchSizes).contains(500);
     }
 
     @Test
@@ -209,9 +254,26 @@ final class ProposerTest {
                     }
 
                     @Override
-                    public CompletableFuture<Optional<Outcome>> accept(Proposal proposal) {
-                        log.add(proposal);
-                        return leader.apply(proposal);
+                    public CompletableFuture<List<Outcome>> accept(List<Proposal> batch) {
+                        log.addAll(batch);
+                        batchSizes.add(batch.size());
+                        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+                        for (Proposal proposal : batch) {
+                            outcomes.add(
+                                    leader.apply(proposal)
+                                            .thenApply(
+                                                    known ->
+                                                            known.orElse(
+                                                                    new Outcome.Unknown(
+                                                                            proposal.id(),
+                                                                            "lost"))));
+                        }
+                        return CompletableFuture.allOf(outcomes.toArray(CompletableFuture[]::new))
+                                .thenApply(
+                                        all ->
+                                                outcomes.stream()
+                                                        .map(CompletableFuture::join)
+                                                        .toList());
                     }
                 });
     }
@@ -232,7 +294,7 @@ final class ProposerTest {
         }
 
         @Override
-        public CompletableFuture<Optional<Outcome>> accept(Proposal proposal) {
+        public CompletableFuture<List<Outcome>> accept(List<Proposal> batch) {
             throw new AssertionError("nobody leads here");
         }
     }
