@@ -1,11 +1,22 @@
 package io.walrus.bench.servers;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
-/** Runs of one producer on one connection. */
+/** Runs in which producers append, each on its own connection. */
 final class AppendRuns {
     static final int ENTRY_BYTES = 100;
+    private static final int CONNECTIONS = 10;
+    private static final int IN_FLIGHT_EACH = 100;
+    private static final int LARGE_ENTRY_BYTES = 1024;
     private static final double MICROS = 1_000;
 
     private AppendRuns() {}
@@ -44,23 +55,71 @@ final class AppendRuns {
     static void check(LogConnection connection, String log, long expected) throws IOException {
         long found = connection.count(log);
         if (found != expected) {
-            throw new IOException("the server acknowledged " + expected + " entries and has " + found);
+            throw new IOException(
+                    "the server acknowledged " + expected + " entries and has " + found);
         }
     }
 
-    /** Sends again when a half of what may be in flight is answered, since each server likes to get many at a time. */
     static double[] pipelined(LogServer server, String log, Span span) throws IOException {
+        return new double[] {
+            pipeline(server, log, ENTRY_BYTES, server.sizes().inFlight(), span.start())
+                    / span.seconds()
+        };
+    }
+
+    /** Each connection appends to a log of its own. */
+    static double[] manyConnections(LogServer server, String log, Span span)
+            throws IOException, InterruptedException {
+        List<String> logs = IntStream.range(0, CONNECTIONS).mapToObj(i -> log + "-" + i).toList();
+        ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
         try (LogConnection connection = server.connect()) {
-            Appender appender = connection.appender(log, ENTRY_BYTES);
+            for (String own : logs) {
+                connection.create(own);
+            }
             Span.Clock clock = span.start();
+            List<Callable<Long>> producers = new ArrayList<>();
+            logs.forEach(
+                    own ->
+                            producers.add(
+                                    () ->
+                                            pipeline(
+                                                    server,
+                                                    own,
+                                                    LARGE_ENTRY_BYTES,
+                                                    IN_FLIGHT_EACH,
+                                                    clock)));
+            long measured = 0;
+            for (Future<Long> producer : threads.invokeAll(producers)) {
+                measured += producer.get();
+            }
+            for (String own : logs) {
+                connection.delete(own);
+            }
+            return new double[] {measured / span.seconds()};
+        } catch (ExecutionException failed) {
+            throw new IOException(failed.getCause());
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    /**
+     * Returns the number of entries that were acknowledged in the measured time. It sends more once
+     * half of the window is answered, because every server prefers large batches.
+     */
+    private static long pipeline(
+            LogServer server, String log, int entryBytes, int inFlight, Span.Clock clock)
+            throws IOException {
+        try (LogConnection connection = server.connect()) {
+            Appender appender = connection.appender(log, entryBytes);
             long sent = 0;
             long answered = 0;
             long measured = 0;
             boolean isOver = false;
             while (!isOver) {
                 isOver = System.nanoTime() - clock.endNanos() >= 0;
-                sent = isOver ? sent : refill(appender, sent, answered + server.sizes().inFlight());
-                long left = isOver ? 0 : server.sizes().inFlight() / 2;
+                sent = isOver ? sent : refill(appender, sent, answered + inFlight);
+                long left = isOver ? 0 : inFlight / 2;
                 while (sent - answered > left) {
                     int came = appender.acknowledged();
                     answered += came;
@@ -68,7 +127,7 @@ final class AppendRuns {
                 }
             }
             check(connection, log, sent);
-            return new double[] {measured / span.seconds()};
+            return measured;
         }
     }
 
@@ -88,7 +147,11 @@ final class AppendRuns {
             Appender appender = connection.appender(log, entryBytes);
             long sent = 0;
             for (long answered = 0; answered < count; answered += appender.acknowledged()) {
-                sent = refill(appender, sent, Math.min(count, answered + server.sizes().inFlight()));
+                sent =
+                        refill(
+                                appender,
+                                sent,
+                                Math.min(count, answered + server.sizes().inFlight()));
             }
             check(connection, log, count);
         }

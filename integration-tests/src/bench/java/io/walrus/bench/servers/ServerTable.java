@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What the servers found in a row, as Markdown; the node's ratio to the best peer is the median of those within a round. */
+/**
+ * What the servers found in a row, as Markdown; the node's ratio to the best peer is the median of
+ * those within a round.
+ */
 final class ServerTable {
     static final String OURS = "walrus";
 
@@ -20,12 +23,28 @@ final class ServerTable {
     }
 
     String text() {
-        StringBuilder text = new StringBuilder("### " + row.name() + ": " + row.title() + "\n\n| median (min–max) |");
+        StringBuilder text =
+                new StringBuilder(
+                        "### " + row.name() + ": " + row.title() + "\n\n| median (min–max) |");
         row.metrics().forEach(metric -> text.append(' ').append(metric).append(" |"));
         text.append("\n|---|").append("---:|".repeat(row.metrics().size()));
-        found.forEach((name, rounds) -> text.append(line(name, metric -> spread(rounds.stream().mapToDouble(values -> values[metric]).toArray(), "%,.0f"))));
+        found.forEach(
+                (name, rounds) ->
+                        text.append(
+                                line(
+                                        name,
+                                        metric ->
+                                                spread(
+                                                        rounds.stream()
+                                                                .mapToDouble(
+                                                                        values -> values[metric])
+                                                                .toArray(),
+                                                        "%,.0f"))));
         if (found.size() > 1 && found.containsKey(OURS)) {
-            text.append(line("walrus ÷ best peer", metric -> spread(ratios(metric), "%.2f") + " " + best(metric)));
+            text.append(
+                    line(
+                            "walrus ÷ best peer",
+                            metric -> spread(ratios(metric), "%.2f") + " " + best(metric)));
         }
         return text.append('\n').toString();
     }
@@ -35,7 +54,9 @@ final class ServerTable {
     }
 
     private String line(String name, Cell cell) {
-        return IntStream.range(0, row.metrics().size()).mapToObj(cell::of).collect(Collectors.joining(" | ", "\n| " + name + " | ", " |"));
+        return IntStream.range(0, row.metrics().size())
+                .mapToObj(cell::of)
+                .collect(Collectors.joining(" | ", "\n| " + name + " | ", " |"));
     }
 
     private static String spread(double[] numbers, String format) {
@@ -44,7 +65,12 @@ final class ServerTable {
         if (Double.isNaN(sorted[sorted.length - 1])) {
             return "failed";
         }
-        return String.format(Locale.ROOT, format + " (" + format + "–" + format + ")", median(numbers), sorted[0], sorted[sorted.length - 1]);
+        return String.format(
+                Locale.ROOT,
+                format + " (" + format + "–" + format + ")",
+                median(numbers),
+                sorted[0],
+                sorted[sorted.length - 1]);
     }
 
     private static double median(double[] numbers) {
@@ -62,7 +88,8 @@ final class ServerTable {
     private String best(int metric) {
         String best = "";
         for (String name : found.keySet()) {
-            if (!name.equals(OURS) && (best.isEmpty() || isBetter(median(name, metric), median(best, metric)))) {
+            if (!name.equals(OURS)
+                    && (best.isEmpty() || isBetter(median(name, metric), median(best, metric)))) {
                 best = name;
             }
         }
@@ -76,19 +103,24 @@ final class ServerTable {
     private double[] ratios(int metric) {
         List<double[]> ours = found.get(OURS);
         List<double[]> theirs = found.get(best(metric));
-        return IntStream.range(0, Math.min(ours.size(), theirs.size())).mapToDouble(round -> ours.get(round)[metric] / theirs.get(round)[metric]).toArray();
+        return IntStream.range(0, Math.min(ours.size(), theirs.size()))
+                .mapToDouble(round -> ours.get(round)[metric] / theirs.get(round)[metric])
+                .toArray();
     }
 
-    /** Whether no peer is better than the node; true where there is no peer. */
+    /** Returns true if the node reaches the row's aim, or if there is no peer. */
     boolean reachesAim() {
         if (found.size() < 2 || !found.containsKey(OURS)) {
             return true;
         }
-        double ratio = median(ratios(row.aimed()));
-        return row.isTime() ? ratio <= 1 : ratio >= 1;
+        return row.aimed().stream()
+                .mapToDouble(metric -> median(ratios(metric)))
+                .allMatch(ratio -> row.isTime() ? ratio <= row.aim() : ratio >= row.aim());
     }
 
     static String values(double[] values) {
-        return Arrays.stream(values).mapToObj(value -> String.format(Locale.ROOT, "%,.0f", value)).collect(Collectors.joining(" / "));
+        return Arrays.stream(values)
+                .mapToObj(value -> String.format(Locale.ROOT, "%,.0f", value))
+                .collect(Collectors.joining(" / "));
     }
 }

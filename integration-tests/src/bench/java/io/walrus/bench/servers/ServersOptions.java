@@ -14,13 +14,13 @@ final class ServersOptions {
               --rounds N       alternating rounds (3)
               --seconds S      measured time of each run (4)
               --warmup S       time that the node works before each row, so that its code is compiled; the peers work a quarter of it (20)
-              --in-flight N    appends in flight where there are many (what suits each server best)
+              --in-flight N    appends in flight in the pipelined rows (what suits each server best)
               --take N         entries that a worker takes at once (likewise)
-              --warm-gib N     memory kept touched and given to a run as it takes it, so that nobody pays for first use (4)
+              --warm-gib N     memory kept touched and given to a run as it takes it, so that nobody pays for first use (0)
               --dir DIR        where the servers write (target/bench-data)
               --jfr            a flight recording of the node for each row, in target/bench-results
               --quick          1 round of 1 s: a smoke test, not a measurement
-              --check          exit 1 if a peer is better than the node
+              --check          exit 1 if the node misses the aim of a row
               --list           print the rows, measure nothing
             """;
 
@@ -31,7 +31,7 @@ final class ServersOptions {
     private double warmupSeconds = 20;
     private int inFlight;
     private int taken;
-    private int warmGib = 4;
+    private int warmGib;
     private Path dir = Path.of("target", "bench-data");
     private boolean jfr;
     private boolean check;
@@ -47,7 +47,8 @@ final class ServersOptions {
         List<String> known = ServerRow.all().stream().map(ServerRow::name).toList();
         for (String row : options.rows) {
             if (!known.contains(row)) {
-                throw new IllegalArgumentException("no row named '" + row + "'; there are " + known);
+                throw new IllegalArgumentException(
+                        "no row named '" + row + "'; there are " + known);
             }
         }
         return options;
@@ -67,7 +68,8 @@ final class ServersOptions {
             }
             default -> {
                 if (value == null) {
-                    throw new IllegalArgumentException("unknown option, or one without its value: " + name);
+                    throw new IllegalArgumentException(
+                            "unknown option, or one without its value: " + name);
                 }
                 takeValue(name, value);
                 return 1;
@@ -92,7 +94,9 @@ final class ServersOptions {
     }
 
     List<ServerRow> rows() {
-        return ServerRow.all().stream().filter(row -> rows.isEmpty() || rows.contains(row.name())).toList();
+        return ServerRow.all().stream()
+                .filter(row -> rows.isEmpty() || rows.contains(row.name()))
+                .toList();
     }
 
     boolean takes(String server) {
@@ -125,7 +129,10 @@ final class ServersOptions {
 
     /** Null unless one is wanted. */
     Path recording(ServerRow row) {
-        return jfr ? Path.of("target", "bench-results", "servers-" + row.name() + ".jfr").toAbsolutePath() : null;
+        return jfr
+                ? Path.of("target", "bench-results", "servers-" + row.name() + ".jfr")
+                        .toAbsolutePath()
+                : null;
     }
 
     boolean check() {

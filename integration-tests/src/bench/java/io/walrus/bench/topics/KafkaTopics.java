@@ -1,5 +1,7 @@
 package io.walrus.bench.topics;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.walrus.bench.kafka.KafkaCommand;
 import io.walrus.bench.wire.Peers;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -32,6 +35,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.slf4j.LoggerFactory;
 
 /**
  * Three Kafka brokers with the default timeouts. Each topic has one partition with three replicas,
@@ -59,6 +63,8 @@ final class KafkaTopics implements TopicCluster {
     private final KafkaProducer<String, String> producer;
 
     KafkaTopics(String name, TopicsOptions options) throws IOException {
+        // The clients would warn about every attempt to reach the killed broker.
+        ((Logger) LoggerFactory.getLogger(NetworkClient.class)).setLevel(Level.ERROR);
         this.name = name;
         this.options = options;
         this.dir = Files.createTempDirectory(options.dir, "kafka").toAbsolutePath();

@@ -5,23 +5,34 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.HdrHistogram.Histogram;
 
-/** Three nodes with three replicas of each segment, beside the clusters of others, and beside one replica. */
+/**
+ * Three nodes with three replicas of each segment, beside the clusters of others, and beside one
+ * replica.
+ */
 final class ClusterRows {
     private static final int CONNECTIONS = 10;
     private static final int IN_FLIGHT = 100;
+    private static final int ENTRIES_AHEAD = 1_000;
     private static final double MICROS = 1_000;
     private static final long READY_NANOS_MAX = 60_000_000_000L;
     private static final Pattern LEADER = Pattern.compile("\"leader_node\":(\\d+)");
-    private static final Pattern MEMBERS = Pattern.compile("\"replication\":\\{\"1\".*\"2\".*\"3\"");
+    private static final Pattern MEMBERS =
+            Pattern.compile("\"replication\":\\{\"1\".*\"2\".*\"3\"");
 
     private ClusterRows() {}
 
@@ -30,49 +41,80 @@ final class ClusterRows {
                 pipelined("replicated", "in a majority's memory", "none", false),
                 pipelined("replicated-durable", "on a majority's disks", "each", true),
                 oneInFlight("none", "no sync"),
-                oneInFlight("each", "durable"));
+                oneInFlight("each", "durable"),
+                besidePut("GET", place -> "GET " + place.topic()),
+                besidePut(
+                        "COMMIT",
+                        place ->
+                                "COMMIT "
+                                        + place.topic()
+                                        + " reader "
+                                        + place.segment()
+                                        + " "
+                                        + (place.offset() + 1)));
     }
 
     private static WireRow pipelined(String name, String promise, String fsync, boolean isDurable) {
         Map<String, WireRow.Script> who = new LinkedHashMap<>();
-        who.put("walrus", setting -> {
-            try (Three nodes = new Three(setting.dir(), fsync, 3)) {
-                return Load.perSecond(CONNECTIONS, setting, (thread, clock, done) -> {
-                    String topic = "t" + thread;
-                    try (Driver driver = nodes.atLeaderOf(topic)) {
-                        driver.pipeline(Driver.frame("PUT", topic), IN_FLIGHT, clock.start(), done);
+        who.put(
+                "walrus",
+                setting -> {
+                    try (Three nodes = new Three(setting.dir(), fsync, 3)) {
+                        return Load.perSecond(
+                                CONNECTIONS,
+                                setting,
+                                (thread, clock, done) -> {
+                                    String topic = "t" + thread;
+                                    try (Driver driver = nodes.atLeaderOf(topic)) {
+                                        driver.pipeline(
+                                                Driver.frame("PUT", topic),
+                                                IN_FLIGHT,
+                                                clock.start(),
+                                                done);
+                                    }
+                                });
                     }
                 });
-            }
-        });
-        who.put("nats", setting -> {
-            try (NatsCluster nats = new NatsCluster(setting.dir(), isDurable)) {
-                return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, nats::client);
-            }
-        });
+        who.put(
+                "nats",
+                setting -> {
+                    try (NatsCluster nats = new NatsCluster(setting.dir(), isDurable)) {
+                        return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, nats::client);
+                    }
+                });
         who.put("kafka", setting -> kafka(setting, isDurable));
-        return new WireRow(name, "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, three replicas, acknowledged " + promise,
-                "entries/s", who, List.of(2.0, 3.0), false);
+        return new WireRow(
+                name,
+                "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, three replicas, acknowledged "
+                        + promise,
+                "entries/s",
+                who,
+                List.of(2.0, 3.0),
+                false);
     }
 
     private static double kafka(WireBench.Setting setting, boolean isDurable) throws Exception {
         Path dir = Files.createTempDirectory(setting.dir(), "kafka");
         int[] ports = Peers.freePorts(3);
         try (KafkaCluster kafka = new KafkaCluster(dir, ports, CONNECTIONS, isDurable)) {
-            return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, thread -> {
-                KafkaCluster.Client client = kafka.client(thread);
-                return new Peers.Publisher() {
-                    @Override
-                    public CompletableFuture<?> publish(byte[] payload) {
-                        return client.send(payload);
-                    }
+            return Peers.perSecond(
+                    setting,
+                    CONNECTIONS,
+                    IN_FLIGHT,
+                    thread -> {
+                        KafkaCluster.Client client = kafka.client(thread);
+                        return new Peers.Publisher() {
+                            @Override
+                            public CompletableFuture<?> publish(byte[] payload) {
+                                return client.send(payload);
+                            }
 
-                    @Override
-                    public void close() {
-                        client.close();
-                    }
-                };
-            });
+                            @Override
+                            public void close() {
+                                client.close();
+                            }
+                        };
+                    });
         } finally {
             NodeRows.remove(dir);
         }
@@ -82,12 +124,134 @@ final class ClusterRows {
         Map<String, WireRow.Script> who = new LinkedHashMap<>();
         who.put("three replicas", setting -> median(setting, fsync, 3));
         who.put("one replica", setting -> median(setting, fsync, 1));
-        return new WireRow("replicated-latency-" + fsync, "PUT of 1 KiB at the leader, one in flight, " + promise + ": median time", "µs", who, List.of(2.5), true);
+        return new WireRow(
+                "replicated-latency-" + fsync,
+                "PUT of 1 KiB at the leader, one in flight, " + promise + ": median time",
+                "µs",
+                who,
+                List.of(2.5),
+                true);
     }
 
-    private static double median(WireBench.Setting setting, String fsync, int replicas) throws Exception {
-        try (Three nodes = new Three(setting.dir(), fsync, replicas); Driver driver = nodes.atLeaderOf("t")) {
-            return NodeRows.latencies(setting, driver, Driver.frame("PUT", "t")).getValueAtPercentile(50) / MICROS;
+    private static double median(WireBench.Setting setting, String fsync, int replicas)
+            throws Exception {
+        try (Three nodes = new Three(setting.dir(), fsync, replicas);
+                Driver driver = nodes.atLeaderOf("t")) {
+            return NodeRows.latencies(setting, driver, Driver.frame("PUT", "t"))
+                            .getValueAtPercentile(50)
+                    / MICROS;
+        }
+    }
+
+    private record Place(String topic, int segment, long offset) {}
+
+    /**
+     * Compares a request that consumes one entry with a PUT on the same nodes. It uses the mean,
+     * because that determines a client's rate.
+     */
+    private static WireRow besidePut(String verb, Function<Place, String> request) {
+        return new WireRow(
+                "replicated-" + verb.toLowerCase(Locale.ROOT),
+                verb
+                        + " beside a PUT of 1 KiB, at the leader, one in flight, three replicas, durable: mean time",
+                "µs",
+                dir -> new ConsumerStage(new Three(dir, "each", 3), verb, request),
+                List.of(1.5),
+                true);
+    }
+
+    private record ConsumerStage(Three nodes, String verb, Function<Place, String> request)
+            implements WireRow.Stage {
+        @Override
+        public Map<String, WireRow.Script> participants() {
+            Map<String, WireRow.Script> who = new LinkedHashMap<>();
+            who.put(
+                    verb,
+                    setting -> onNewTopic((driver, topic) -> consume(setting, driver, topic)));
+            who.put(
+                    "PUT",
+                    setting ->
+                            onNewTopic(
+                                    (driver, topic) ->
+                                            NodeRows.latencies(
+                                                    setting, driver, Driver.frame("PUT", topic))));
+            return who;
+        }
+
+        private interface Run {
+            Histogram times(Driver driver, String topic) throws IOException;
+        }
+
+        private double onNewTopic(Run run) throws IOException {
+            String topic = "t" + System.nanoTime();
+            try (Driver driver = nodes.atLeaderOf(topic)) {
+                // A topic's first append opens its segment, which must not use up the warm-up time.
+                expectOk("PUT", driver.send(Driver.frame("PUT", topic)));
+                Histogram times = run.times(driver, topic);
+                expectOk("DELETE", driver.ask("DELETE " + topic));
+                if (times.getTotalCount() == 0) {
+                    throw new IOException(
+                            "no request started in the measured time; raise --seconds");
+                }
+                return times.getMean() / MICROS;
+            }
+        }
+
+        /**
+         * Alternates between appending entries, which is not timed, and consuming them one at a
+         * time.
+         */
+        private Histogram consume(WireBench.Setting setting, Driver driver, String topic)
+                throws IOException {
+            Histogram times = new Histogram(3);
+            long begin = System.nanoTime() + Load.nanos(setting.warmupSeconds());
+            long end = begin + Load.nanos(setting.seconds());
+            Queue<Place> unread = new ArrayDeque<>();
+            while (System.nanoTime() - end < 0) {
+                if (unread.isEmpty()) {
+                    appendAhead(driver, topic, unread);
+                }
+                String text = request.apply(unread.remove());
+                byte[] frame = Driver.frame(text);
+                long sent = System.nanoTime();
+                String reply = driver.send(frame);
+                long answered = System.nanoTime();
+                expectOk(text, reply);
+                if (sent - begin >= 0) {
+                    times.recordValue(answered - sent);
+                }
+            }
+            return times;
+        }
+
+        private static void appendAhead(Driver driver, String topic, Queue<Place> unread)
+                throws IOException {
+            List<String> appends =
+                    Collections.nCopies(IN_FLIGHT, "APPEND " + topic + " " + "x".repeat(1024));
+            while (unread.size() < ENTRIES_AHEAD) {
+                for (String reply : driver.ask(appends)) {
+                    expectOk("APPEND", reply);
+                    String[] words = reply.split(" ");
+                    unread.add(
+                            new Place(topic, Integer.parseInt(words[1]), Long.parseLong(words[2])));
+                }
+            }
+        }
+
+        private static void expectOk(String request, String reply) throws IOException {
+            if (!reply.startsWith("OK")) {
+                throw new IOException("expected OK for " + request + ", got " + reply);
+            }
+        }
+
+        @Override
+        public boolean sharesServers() {
+            return true;
+        }
+
+        @Override
+        public void close() throws IOException {
+            nodes.close();
         }
     }
 
@@ -97,7 +261,15 @@ final class ClusterRows {
 
         Three(Path dir, String fsync, int replicas) throws Exception {
             for (int id = 1; id <= 3; id++) {
-                List<String> flags = new ArrayList<>(List.of("--fsync", fsync, "--replicas", Integer.toString(replicas), "--node-id", Integer.toString(id)));
+                List<String> flags =
+                        new ArrayList<>(
+                                List.of(
+                                        "--fsync",
+                                        fsync,
+                                        "--replicas",
+                                        Integer.toString(replicas),
+                                        "--node-id",
+                                        Integer.toString(id)));
                 if (id > 1) {
                     flags.addAll(List.of("--join", nodes.get(0).raft()));
                 }
@@ -119,7 +291,9 @@ final class ClusterRows {
             try (Driver any = new Driver(nodes.get(0).port())) {
                 any.ask("REGISTER " + topic);
                 Matcher leader = LEADER.matcher(any.ask("STATE " + topic));
-                return new Driver(nodes.get(leader.find() ? Integer.parseInt(leader.group(1)) - 1 : 0).port());
+                return new Driver(
+                        nodes.get(leader.find() ? Integer.parseInt(leader.group(1)) - 1 : 0)
+                                .port());
             }
         }
 
