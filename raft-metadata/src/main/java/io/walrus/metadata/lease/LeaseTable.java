@@ -57,9 +57,12 @@ public final class LeaseTable {
 
     /** Whether the node may still believe that it holds its lease. */
     public boolean mayHold(int nodeId, long nowNanos) {
-        long expiry =
-                expiryNanosByNode.getOrDefault(nodeId, terms.granterExpiryNanos(earlierGrantNanos));
-        return !LeaseTerms.isReached(expiry, nowNanos);
+        return !LeaseTerms.isReached(expiryNanos(nodeId), nowNanos);
+    }
+
+    /** The time from which the node certainly holds no lease, unless it is granted another. */
+    public long expiryNanos(int nodeId) {
+        return expiryNanosByNode.getOrDefault(nodeId, terms.granterExpiryNanos(earlierGrantNanos));
     }
 
     /** From now on the node gets no lease, if its last one has run out; false if it has not. */

@@ -116,15 +116,14 @@ public final class Heartbeats {
         lease.answered(sentNanos, reply);
     }
 
-    /** Another node's heartbeat. Any thread. */
+    /** Another node's heartbeat. Any thread; does not block. */
     public void received(IncomingCall call) {
         long receivedNanos = options.nanoClock().getAsLong();
-        PortMessages.Heartbeat heartbeat =
-                codec.decode("heartbeat", PortMessages.Heartbeat.class, call.body());
         executor.execute(
                 () ->
                         leader.heartbeat(
-                                heartbeat,
+                                codec.decode(
+                                        "heartbeat", PortMessages.Heartbeat.class, call.body()),
                                 receivedNanos,
                                 reply ->
                                         call.reply(

@@ -28,6 +28,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -45,6 +47,9 @@ import java.util.function.LongSupplier;
 public final class LeaseGranter {
     private static final System.Logger LOG = System.getLogger(LeaseGranter.class.getName());
     private static final long CONFIRM_NANOS_MAX = 1_000_000_000L;
+
+    /** How long a renewal waits for those of the other nodes, to share their confirmation. */
+    private static final long GATHER_MILLIS = 10;
 
     /** Long enough for all that a dead process had sent to be read on a busy machine. */
     private static final long TOGETHER_NANOS_MAX = 3_000_000_000L;
@@ -66,6 +71,7 @@ public final class LeaseGranter {
     private final Takeovers takeovers;
 
     private List<Waiting> waiting = new ArrayList<>();
+    private Future<?> gathering = CompletableFuture.completedFuture(null);
     private long servedTerm = -1;
     private long confirmation;
     private boolean confirming;
@@ -136,11 +142,16 @@ public final class LeaseGranter {
         }
         heardNanos.put(heartbeat.nodeId(), receivedNanos);
         waiting.add(new Waiting(heartbeat, receivedNanos, reply));
-        confirm();
+        SortedSet<Integer> holders = leases.live(published.view().nodes().keySet(), receivedNanos);
+        if (waiting.size() >= holders.size() || !holders.contains(heartbeat.nodeId())) {
+            confirm();
+        } else if (gathering.isDone()) {
+            gathering = executor.cancellable(GATHER_MILLIS, this::confirm);
+        }
     }
 
     /** Once a heartbeat period. */
-    public void tick() {
+    public void tick(long periodMillis) {
         if (!leads()) {
             lastIndexByNode.clear();
             takeovers.endTerm();
@@ -151,8 +162,23 @@ public final class LeaseGranter {
         }
         hasLoggedFailedSeal = false;
         earlier.ask();
-        confirm();
-        takeovers.tick(published.view(), clock.getAsLong());
+        if (gathering.isDone()) {
+            confirm();
+        }
+        takeOver();
+        for (int nodeId : published.view().nodes().keySet()) {
+            // A lease that ends before the next tick is acted on when it ends.
+            long leftNanos = leases.expiryNanos(nodeId) - clock.getAsLong();
+            if (leftNanos > 0 && leftNanos < TimeUnit.MILLISECONDS.toNanos(periodMillis)) {
+                executor.later(TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1, this::takeOver);
+            }
+        }
+    }
+
+    private void takeOver() {
+        if (leads()) {
+            takeovers.tick(published.view(), clock.getAsLong());
+        }
     }
 
     /**
@@ -291,6 +317,7 @@ public final class LeaseGranter {
     }
 
     private void confirm() {
+        gathering.cancel(false);
         boolean isStuck =
                 confirming && clock.getAsLong() - confirmingSinceNanos > CONFIRM_NANOS_MAX;
         if (waiting.isEmpty() || (confirming && !isStuck)) {

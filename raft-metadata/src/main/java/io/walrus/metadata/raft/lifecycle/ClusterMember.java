@@ -209,7 +209,7 @@ public final class ClusterMember {
         new PortRpcServer(port, contacts::note).register();
         raftNode.start();
         port.handle(PortNames.PROPOSE, this::proposed);
-        port.handle(PortNames.HEARTBEAT, heartbeats::received);
+        port.handleOnEventLoop(PortNames.HEARTBEAT, heartbeats::received);
         port.handle(PortNames.EARLIER_LEADER, earlierLeaders::asked);
         port.handle(PortNames.IS_MEMBER, call -> executor.execute(() -> isMemberAsked(call)));
         port.handle(
@@ -226,7 +226,7 @@ public final class ClusterMember {
 
     /** Once a heartbeat period. */
     void tick() {
-        leader.tick();
+        leader.tick(options.heartbeatMillis());
         heartbeats.send();
         drainRequest.tick();
         snapshotIfDue();

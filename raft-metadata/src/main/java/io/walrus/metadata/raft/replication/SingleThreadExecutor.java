@@ -1,13 +1,13 @@
 package io.walrus.metadata.raft.replication;
 
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 
 /** One thread that runs tasks in order, and timers. What a task throws is logged. */
 public final class SingleThreadExecutor implements Executor {
@@ -38,22 +38,34 @@ public final class SingleThreadExecutor implements Executor {
         }
     }
 
-    public void later(long delayMillis, Runnable task) {
+    /** Runs the task after the delay, unless the returned timer is cancelled first. */
+    public Future<?> cancellable(long delayMillis, Runnable task) {
         try {
-            thread.schedule(guarded(task), delayMillis, TimeUnit.MILLISECONDS);
+            return thread.schedule(guarded(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.log(System.Logger.Level.DEBUG, "Dropped a timer, because this member is stopped");
+            return CompletableFuture.completedFuture(null);
         }
     }
 
-    /** Runs the tasks in order, with one wake-up for all of them. */
+    public void later(long delayMillis, Runnable task) {
+        var unused = cancellable(delayMillis, task);
+    }
+
+    /**
+     * Runs the tasks in order whenever the wall clock reaches a multiple of the period. Members
+     * with synchronized clocks therefore send their heartbeats together, and the leader confirms
+     * them in one round. No wait exceeds the period, whatever the wall clock does.
+     */
     public void every(long periodMillis, Runnable... tasks) {
-        List<Runnable> all = Stream.of(tasks).map(SingleThreadExecutor::guarded).toList();
-        thread.scheduleWithFixedDelay(
-                () -> all.forEach(Runnable::run),
-                periodMillis,
-                periodMillis,
-                TimeUnit.MILLISECONDS);
+        later(
+                periodMillis - Math.floorMod(System.currentTimeMillis(), periodMillis),
+                () -> {
+                    for (Runnable task : tasks) {
+                        guarded(task).run();
+                    }
+                    every(periodMillis, tasks);
+                });
     }
 
     public ScheduledThreadPoolExecutor timer() {

@@ -1,6 +1,7 @@
 package io.walrus.metadata.raft.transport;
 
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -36,7 +37,9 @@ public final class MemberPort {
     private static final long HELLO_TIMEOUT_MILLIS = 2_000;
     private static final int SESSIONS_MAX = 256;
 
-    private final Vertx vertx;
+    /** All outgoing connections share one event loop, so one wake-up serves a round of calls. */
+    private final Context context;
+
     private final MemberPolicy policy;
     private final String secret;
     private final ScheduledExecutorService timer;
@@ -47,6 +50,7 @@ public final class MemberPort {
     private final NetClient client;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Consumer<IncomingCall>> handlers = new ConcurrentHashMap<>();
+    private final Set<String> onEventLoop = ConcurrentHashMap.newKeySet();
     private final Map<String, PeerConnection> links = new ConcurrentHashMap<>();
     private final Set<PortSession> sessions = ConcurrentHashMap.newKeySet();
     private final List<Consumer<String>> openListeners = new CopyOnWriteArrayList<>();
@@ -64,7 +68,7 @@ public final class MemberPort {
         this.timer = timer;
         this.work = work;
         this.connectTimeoutMillis = connectTimeoutMillis;
-        this.vertx = vertx;
+        this.context = vertx.getOrCreateContext();
         this.selfClosed = new SelfClosed(vertx);
         this.server =
                 vertx.createNetServer(
@@ -87,6 +91,12 @@ public final class MemberPort {
     /** Says who handles the requests of that name, on the port's executor. */
     public void handle(String name, Consumer<IncomingCall> handler) {
         handlers.put(name, handler);
+    }
+
+    /** The same for a handler that never blocks, which saves waking a thread. */
+    public void handleOnEventLoop(String name, Consumer<IncomingCall> handler) {
+        onEventLoop.add(name);
+        handle(name, handler);
     }
 
     /**
@@ -210,7 +220,7 @@ public final class MemberPort {
      * meanwhile throws, and who waits for the connection shall hear that.
      */
     void connect(int port, String host, Handler<AsyncResult<NetSocket>> opened) {
-        vertx.runOnContext(
+        context.runOnContext(
                 now ->
                         Future.<NetSocket>future(
                                         socket -> client.connect(port, host).onComplete(socket))
@@ -239,6 +249,10 @@ public final class MemberPort {
         Consumer<IncomingCall> handler = handlers.get(call.name());
         if (handler == null) {
             call.fail("this member has no handler for " + call.name());
+            return;
+        }
+        if (onEventLoop.contains(call.name())) {
+            run(handler, call);
             return;
         }
         try {
