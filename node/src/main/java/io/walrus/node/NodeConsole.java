@@ -156,7 +156,11 @@ final class NodeConsole {
 
     /** The node is a member and serves: what changes from now on are events. */
     void serving() {
-        events.onView(status::view);
+        wiring.metadata().onChange(status::onChange);
+        if (isWanted()) {
+            wiring.metadata().onChange(events::onChange);
+            events.onView(status::view);
+        }
     }
 
     private Future<Void> cannotListen(Throwable cause) {

@@ -18,6 +18,8 @@ final class OutOfMemoryWatch {
 
     private static final System.Logger LOG = System.getLogger(OutOfMemoryWatch.class.getName());
 
+    private static final long CHECK_MILLIS = 1_000;
+
     private final Vertx vertx;
     private final HeapProbe probe = new HeapProbe(true);
     private volatile @Nullable OutOfMemoryError error;
@@ -43,7 +45,7 @@ final class OutOfMemoryWatch {
     void whenCaught(Consumer<OutOfMemoryError> handler) {
         timer =
                 vertx.setPeriodic(
-                        HeapProbe.POLL_MILLIS,
+                        CHECK_MILLIS,
                         tick -> {
                             probe.poll();
                             OutOfMemoryError caught = error;

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
@@ -14,10 +15,12 @@ import io.walrus.node.observe.NodeFacts;
 import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.RecentReplicaCounts;
 import io.walrus.node.observe.ReplicaCounts;
+import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
@@ -47,6 +50,7 @@ final class RunningNodeStatus implements NodeStatus {
     private final NodeWiring wiring;
     private final LongSupplier clockNanos;
     private final RecentReplicaCounts replicaCounts;
+    private final TopicCensus census = new TopicCensus();
     private final DiskForecast diskForecast = new DiskForecast();
     private final ConnectionCounts httpConnections = new ConnectionCounts();
     private final long startedMillis = System.currentTimeMillis();
@@ -118,6 +122,20 @@ final class RunningNodeStatus implements NodeStatus {
         return wiring.dataPlane()
                 .map(plane -> plane.lagging(stored(topic).segment(segment.number())))
                 .orElse(List.of());
+    }
+
+    @Override
+    public List<StoredSegment> laggingSegments() {
+        return wiring.dataPlane().map(DataPlane::laggingSegments).orElse(List.of());
+    }
+
+    @Override
+    public TopicCensus.Counts topicCounts() {
+        return census.count(this);
+    }
+
+    void onChange(ViewChange change) {
+        census.onChange(change);
     }
 
     @Override

@@ -55,7 +55,7 @@ final class OutOfMemoryExit {
     private static void poll(HeapProbe probe) {
         while (true) {
             probe.poll();
-            LockSupport.parkNanos(HeapProbe.POLL_MILLIS * 1_000_000);
+            LockSupport.parkNanos(probe.pauseMillis() * 1_000_000);
         }
     }
 

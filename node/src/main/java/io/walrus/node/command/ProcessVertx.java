@@ -3,6 +3,7 @@ package io.walrus.node.command;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.transport.Transport;
 import java.time.Duration;
 
@@ -21,15 +22,17 @@ final class ProcessVertx {
      * @param busyPoll how long an event loop may poll before it sleeps
      */
     static Vertx create(Duration busyPoll) {
-        return Vertx.builder()
-                .withTransport(transport(busyPoll))
-                .with(
+        return VertxBootstrap.create()
+                .transport(transport(busyPoll).implementation())
+                .executorServiceFactory(new WorkerPools())
+                .options(
                         new VertxOptions()
                                 .setFileSystemOptions(
                                         new FileSystemOptions()
                                                 .setFileCachingEnabled(false)
                                                 .setClassPathResolvingEnabled(false)))
-                .build();
+                .init()
+                .vertx();
     }
 
     private static Transport transport(Duration busyPoll) {

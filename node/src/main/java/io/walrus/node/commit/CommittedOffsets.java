@@ -7,6 +7,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.group.CheckedEntries;
@@ -19,6 +20,7 @@ import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +70,7 @@ public final class CommittedOffsets {
     private final LongSupplier clockNanos;
     private final Map<Integer, Term> terms = new ConcurrentHashMap<>();
     private final Map<Integer, FailureLog> failedLoads = new ConcurrentHashMap<>();
+    private final Ticker ticker = new Ticker(this::tick);
     private volatile Consumer<OffsetsLog> whenLoaded = log -> {};
 
     public CommittedOffsets(
@@ -152,16 +155,39 @@ public final class CommittedOffsets {
         return offsets.stream().filter(offset -> !offset.isDeletedIn(view)).toList();
     }
 
-    /** Takes over new segments, ends the terms of closed ones, and starts rollovers. */
-    public void tick() {
-        if (terms.isEmpty() && partition(metadata.view(), 0).isEmpty()) {
-            return;
+    /** Runs while a partition is loading or needs a rollover. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    /** Has the next tick compare the terms with the metadata. */
+    public void onChange(ViewChange change) {
+        if (!terms.isEmpty() || partition(change.view(), 0).isPresent()) {
+            ticker.request();
         }
+    }
+
+    /**
+     * Takes over new segments, ends the terms of closed ones, and starts rollovers.
+     *
+     * @return whether a term needs another tick
+     */
+    public boolean tick() {
+        boolean isPending = false;
         for (int index = 0; index < PARTITIONS; index++) {
-            term(index)
-                    .filter(this::needsRollover)
-                    .ifPresent(term -> node.rollOver(term.segment().id()));
+            Optional<Term> term = term(index);
+            term.filter(this::needsRollover).ifPresent(old -> node.rollOver(old.segment().id()));
+            isPending |= term.filter(current -> !isSettled(current)).isPresent();
         }
+        return isPending;
+    }
+
+    /** Only a write or a change of the metadata can make a settled term need a rollover. */
+    private boolean isSettled(Term term) {
+        ClusterMetadata view = metadata.view();
+        return term.loaded().filter(log -> !log.isBroken() && !log.isLong()).isPresent()
+                && (view.kafkaAddresses().isEmpty()
+                        || view.kafkaAddress(self.nodeId()).isPresent());
     }
 
     private boolean needsRollover(Term term) {
@@ -244,11 +270,13 @@ public final class CommittedOffsets {
                         (log, failure) -> {
                             logLoad(index, own, failure);
                             if (failure == null) {
+                                log.ended().thenRun(ticker::request);
                                 term.log().complete(log);
                                 whenLoaded.accept(log);
                             } else {
                                 term.log().completeExceptionally(failure);
                             }
+                            ticker.request();
                         });
     }
 
@@ -266,7 +294,7 @@ public final class CommittedOffsets {
         return new OffsetsLog(
                 index,
                 loaded.state(),
-                new GroupLog(entries -> append(segment, entries)),
+                new GroupLog(entries -> append(segment, entries), ticker::request),
                 () -> node.leads(segment));
     }
 

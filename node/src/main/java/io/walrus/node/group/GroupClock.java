@@ -20,14 +20,15 @@ final class GroupClock {
     private final LongSupplier wallMillis;
     private final long startMillis;
     private final long startNanos;
-    private volatile long agreedAtMillis;
+
+    /** When the wall clock was first seen to differ, or {@link Long#MAX_VALUE} if it agrees. */
+    private volatile long differsSinceMillis = Long.MAX_VALUE;
 
     GroupClock(Scheduler scheduler, LongSupplier wallMillis) {
         this.scheduler = scheduler;
         this.wallMillis = wallMillis;
         this.startMillis = wallMillis.getAsLong();
         this.startNanos = scheduler.nanoTime();
-        this.agreedAtMillis = startMillis;
     }
 
     long millis() {
@@ -40,13 +41,18 @@ final class GroupClock {
 
     /**
      * Whether the wall clock has shown another time for a minute. An earlier release would then
-     * misread the stored deadlines, so they should be written again. Call it periodically.
+     * misread the stored deadlines, so they should be written again. Call it periodically while
+     * {@link #differsFromWallClock}.
      */
     boolean hasLeftWallClock() {
         long now = millis();
-        if (Math.abs(wallMillis.getAsLong() - now) <= OFFSET_MILLIS_MAX) {
-            agreedAtMillis = now;
-        }
-        return now - agreedAtMillis > OFFSET_DURATION_MILLIS_MAX;
+        boolean agrees = Math.abs(wallMillis.getAsLong() - now) <= OFFSET_MILLIS_MAX;
+        differsSinceMillis = agrees ? Long.MAX_VALUE : Math.min(differsSinceMillis, now);
+        return !agrees && now - differsSinceMillis > OFFSET_DURATION_MILLIS_MAX;
+    }
+
+    /** Whether the wall clock showed another time at the last call of {@link #hasLeftWallClock}. */
+    boolean differsFromWallClock() {
+        return differsSinceMillis != Long.MAX_VALUE;
     }
 }

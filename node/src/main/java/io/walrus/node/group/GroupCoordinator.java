@@ -245,13 +245,30 @@ final class GroupCoordinator {
         return store.with(state -> state.counts(now));
     }
 
-    /** Does the work that no request triggers; call it periodically. */
-    void tick() {
-        if (store.isCreated() && !store.log().isBroken()) {
-            missed.skipPending();
-            letters.buryExpired();
-            store.markTime();
+    /**
+     * Does the work that no request triggers.
+     *
+     * @return the time at which there may be more, unless the state changes before
+     */
+    long tick() {
+        if (!store.isCreated() || store.log().isBroken()) {
+            return Long.MAX_VALUE;
         }
+        long now = clock.millis();
+        missed.skipPending();
+        letters.buryExpired();
+        store.markTime();
+        long due = firstDueMillis();
+        // An entry that is already due hides the later deadlines, which may lead to dead letters.
+        boolean isWaitingForWorkers = due <= now && !store.hasDeadlineAfter(now);
+        return Math.min(store.nextMarkMillis(), isWaitingForWorkers ? Long.MAX_VALUE : due);
+    }
+
+    /** The earliest time at which a pending entry can be delivered. */
+    long firstDueMillis() {
+        return store.isCreated()
+                ? store.with(state -> state.pending().firstDueMillis())
+                : Long.MAX_VALUE;
     }
 
     GroupClock clock() {

@@ -40,6 +40,7 @@ public final class GroupLog {
     private record Waiting(Buffer record, CompletableFuture<Void> stored) {}
 
     private final Segment segment;
+    private final Runnable afterWrite;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private final SerialTask writing = new SerialTask(this::writeNext);
     private RefusedException broken;
@@ -48,6 +49,14 @@ public final class GroupLog {
     private long snapshotBytes;
 
     public GroupLog(Segment segment) {
+        this(segment, () -> {});
+    }
+
+    /**
+     * @param afterWrite runs when a write has succeeded or has broken the log
+     */
+    public GroupLog(Segment segment, Runnable afterWrite) {
+        this.afterWrite = afterWrite;
         this.segment = segment;
     }
 
@@ -152,6 +161,7 @@ public final class GroupLog {
             refuse(written, result);
             ended.complete(null);
         }
+        afterWrite.run();
     }
 
     /** What was written may be stored if the result says so; what still waits is not. */

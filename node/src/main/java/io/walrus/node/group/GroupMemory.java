@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +33,8 @@ public final class GroupMemory {
     private final LongSupplier clockNanos;
     private final Map<ReadAhead, Cached> cache = new ConcurrentHashMap<>();
     private final FailureLog fullStates = new FailureLog(() -> "tracking more entries in groups");
-    private volatile long stateBytes;
+    private final AtomicLong stateBytes = new AtomicLong();
+    private final Ticker ticker = new Ticker(this::releaseIdle);
 
     // Separate limits, so that a dead-letter topic that is down does not delay a failover.
     private final ConcurrencyLimit stateReads = new ConcurrencyLimit(JOBS_MAX);
@@ -58,6 +60,7 @@ public final class GroupMemory {
         release(owner);
         cache.put(
                 owner, new Cached(entries, reservedBytes, new AtomicLong(clockNanos.getAsLong())));
+        ticker.request();
     }
 
     /** The entries that are kept for the owner; none if they were released. */
@@ -77,8 +80,13 @@ public final class GroupMemory {
         }
     }
 
+    /** Runs while any read-ahead is kept. */
+    Ticker ticker() {
+        return ticker;
+    }
+
     /** Releases the read-ahead of idle groups, which includes those that have ended. */
-    void releaseIdle() {
+    private boolean releaseIdle() {
         long now = clockNanos.getAsLong();
         cache.forEach(
                 (owner, cached) -> {
@@ -86,12 +94,12 @@ public final class GroupMemory {
                         release(owner);
                     }
                 });
+        return !cache.isEmpty();
     }
 
-    /** Sets the size of the states of all groups; call it periodically. */
-    void setStateBytes(long bytes) {
-        stateBytes = bytes;
-        if (bytes < stateBytesMax) {
+    /** Records that the state of a group has grown or shrunk by this many bytes. */
+    void addStateBytes(long bytes) {
+        if (stateBytes.addAndGet(bytes) < stateBytesMax) {
             fullStates.succeeded();
         } else {
             fullStates.failed(
@@ -103,7 +111,7 @@ public final class GroupMemory {
 
     /** Whether a group whose state has this size may track further entries. */
     boolean mayGrow(long bytes) {
-        return bytes < SMALL_STATE_BYTES || Math.max(bytes, stateBytes) < stateBytesMax;
+        return bytes < SMALL_STATE_BYTES || Math.max(bytes, stateBytes.get()) < stateBytesMax;
     }
 
     ConcurrencyLimit stateReads() {

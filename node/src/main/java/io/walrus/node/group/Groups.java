@@ -10,6 +10,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
@@ -20,21 +21,28 @@ import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,25 +80,11 @@ public final class Groups {
         CompletionStage<Long> timeOf(SegmentId segment, long offset);
     }
 
-    /** A state is written anew after so many bytes of changes, or three times its own size. */
-    private static final long CHANGED_BYTES_MIN = 16 << 20;
-
-    private static final int TIMES_SNAPSHOT = 3;
-
     /** More would make a page that nobody can read. */
     private static final int REPORTS_MAX = 1_000;
 
     /** Limits the inherited states that one round of the monitor creates for each group. */
     private static final int INHERITED_MAX = 16;
-
-    /** The coordinator while that segment is open. */
-    private record Term(int segment, CompletableFuture<GroupCoordinator> coordinator) {
-        Optional<GroupCoordinator> loaded() {
-            return coordinator.isDone() && !coordinator.isCompletedExceptionally()
-                    ? Optional.of(coordinator.join())
-                    : Optional.empty();
-        }
-    }
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -98,8 +92,20 @@ public final class Groups {
     private final Scheduler scheduler;
     private final LongSupplier clockMillis;
     private final GroupMemory memory;
-    private final Map<StoredTopic, Term> terms = new ConcurrentHashMap<>();
+
+    /** By the name of the group's own topic. */
+    private final Map<String, GroupTerm> terms = new ConcurrentHashMap<>();
+
+    /** The names of the own topics of those terms, by the name of the topic that they share. */
+    private final Map<String, Set<String>> groupsByTopic = new ConcurrentHashMap<>();
+
+    /** The own topics that the next round of the monitor checks. */
+    private final Set<String> changed = new ConcurrentSkipListSet<>();
+
     private final Map<StoredTopic, FailureLog> failedLoads = new ConcurrentHashMap<>();
+
+    /** The wall clock minus the monotonic clock, when the groups last compared theirs with it. */
+    private volatile long wallOffsetMillis;
 
     /**
      * @param clockMillis a wall clock, which may step in either direction
@@ -117,6 +123,8 @@ public final class Groups {
         this.memory = memory;
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
+        this.wallOffsetMillis = wallOffsetMillis();
+        memory.ticker().start(scheduler, GroupTerm.TICK_MILLIS);
     }
 
     /**
@@ -133,25 +141,73 @@ public final class Groups {
                             ErrorCode.NO_LEADER,
                             "this node is not the group's coordinator; try again"));
         }
-        var mine = new Term(last.number(), new CompletableFuture<>());
-        Term term =
-                terms.compute(
-                        StoredTopic.of(own),
-                        (key, known) ->
-                                known == null || known.segment() < mine.segment() ? mine : known);
-        if (term == mine) {
-            load(own, topic)
-                    .whenComplete(
-                            (loaded, failure) -> {
-                                if (failure == null) {
-                                    mine.coordinator().complete(loaded);
-                                } else {
-                                    terms.remove(StoredTopic.of(own), mine);
-                                    mine.coordinator().completeExceptionally(failure);
-                                }
-                            });
+        StoredSegment segment = StoredSegment.of(own, last.number());
+        GroupTerm known = terms.get(own.name());
+        if (known != null && known.segment().equals(segment)) {
+            return known.coordinator();
         }
-        return term.coordinator();
+        if (known != null && isLater(known.segment(), segment)) {
+            return CompletableFuture.failedStage(
+                    new RefusedException(
+                            ErrorCode.NO_LEADER, "the group has a new coordinator; try again"));
+        }
+        var mine = new GroupTerm(segment, topic, metadata, node, memory, scheduler);
+        if (known == null
+                ? terms.putIfAbsent(own.name(), mine) != null
+                : !terms.replace(own.name(), known, mine)) {
+            return coordinator(own, topic);
+        }
+        if (known != null) {
+            known.end();
+        }
+        index(mine);
+        load(own, topic)
+                .whenComplete(
+                        (loaded, failure) -> {
+                            if (failure == null) {
+                                mine.begin(loaded);
+                            } else {
+                                forget(mine);
+                                mine.coordinator().completeExceptionally(failure);
+                            }
+                            changed.add(own.name());
+                        });
+        return mine.coordinator();
+    }
+
+    private static boolean isLater(StoredSegment one, StoredSegment other) {
+        return one.topic().id() == other.topic().id()
+                ? one.number() > other.number()
+                : one.topic().id() > other.topic().id();
+    }
+
+    private void forget(GroupTerm term) {
+        terms.remove(term.segment().topic().name(), term);
+        index(term);
+        term.end();
+    }
+
+    /** Brings {@link #groupsByTopic} in line with {@link #terms} for the group of that term. */
+    private void index(GroupTerm term) {
+        String own = term.segment().topic().name();
+        groupsByTopic.compute(
+                term.topic().name(),
+                (topic, known) -> {
+                    Set<String> groups = known == null ? new ConcurrentSkipListSet<>() : known;
+                    if (terms.containsKey(own)) {
+                        groups.add(own);
+                    } else {
+                        groups.remove(own);
+                    }
+                    return groups.isEmpty() ? null : groups;
+                });
+    }
+
+    private void wake(String own) {
+        GroupTerm term = terms.get(own);
+        if (term != null) {
+            term.wake();
+        }
     }
 
     private CompletionStage<GroupCoordinator> load(TopicMetadata own, StoredTopic topic) {
@@ -212,7 +268,7 @@ public final class Groups {
     private GroupCoordinator start(
             TopicMetadata own, GroupOfTopic group, @Nullable GroupState state, GroupClock clock) {
         var segment = StoredSegment.of(own, own.lastSegment().number());
-        var log = new GroupLog(records -> append(segment, records));
+        var log = new GroupLog(records -> append(segment, records), () -> wake(own.name()));
         var store =
                 new StoredState(
                         log,
@@ -285,58 +341,106 @@ public final class Groups {
         return done;
     }
 
-    /** Runs some times a second: entries that nobody asks for, and states to be written anew. */
-    public void tick() {
-        memory.releaseIdle();
-        memory.setStateBytes(
-                terms.values().stream()
-                        .flatMap(term -> term.loaded().stream())
-                        .mapToLong(group -> group.store().bytes())
-                        .sum());
-        ClusterMetadata view = metadata.view();
-        terms.forEach(
-                (own, term) ->
-                        term.loaded()
-                                .filter(group -> isOpenHere(view, own, term.segment()))
-                                .ifPresent(group -> tick(group, own, term.segment())));
-    }
-
-    private void tick(GroupCoordinator group, StoredTopic own, int segment) {
-        group.tick();
-        GroupLog log = group.store().log();
-        if (log.isBroken() || isLong(log) || group.clock().hasLeftWallClock()) {
-            node.rollOver(new SegmentId(own.name(), segment));
+    /** Wakes the groups whose topics have changed, and notes them for the monitor. */
+    public void onChange(ViewChange change) {
+        if (change.topics().isEmpty()) {
+            terms.keySet().forEach(this::onChange);
+            allIn(change.view()).forEach(this::onChange);
+            return;
+        }
+        for (String name : change.topics().get()) {
+            if (GroupTopic.isOne(name)) {
+                onChange(name);
+            } else {
+                groupsByTopic.getOrDefault(name, Set.of()).forEach(this::onChange);
+            }
         }
     }
 
-    private boolean isOpenHere(ClusterMetadata view, StoredTopic own, int segment) {
-        return isLedHere(view.topic(own.name()), own)
-                && view.topic(own.name()).orElseThrow().lastSegment().number() == segment;
+    private void onChange(String own) {
+        changed.add(own);
+        wake(own);
     }
 
-    private static boolean isLong(GroupLog log) {
-        return log.bytes() > Math.max(CHANGED_BYTES_MIN, TIMES_SNAPSHOT * log.snapshotBytes());
+    private static Stream<String> allIn(ClusterMetadata view) {
+        return withPrefix(view, "__group.").filter(GroupTopic::isOne);
+    }
+
+    /** Returns the names of the groups that have their state in a partition, in order. */
+    public static Stream<String> namesIn(ClusterMetadata view, long topicId) {
+        return withPrefix(view, new GroupTopic(topicId, "").name())
+                .flatMap(name -> GroupTopic.of(name).stream())
+                .map(GroupTopic::group);
+    }
+
+    private static Stream<String> withPrefix(ClusterMetadata view, String prefix) {
+        return view.topics().subMap(prefix, prefix + Character.MAX_VALUE).keySet().stream();
     }
 
     /**
-     * Runs rarely: takes over the groups of this node that nobody has asked for yet, so that they
-     * are watched, forgets others, and removes the groups of deleted topics.
+     * Checks the groups that have changed since the last call. It loads those that no request has
+     * loaded yet, forgets those that have moved, and removes the groups of deleted topics.
      */
     public void monitor() {
+        wakeIfClockHasStepped();
+        List<String> names = List.copyOf(changed);
+        names.forEach(changed::remove);
         ClusterMetadata view = metadata.view();
-        terms.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
         failedLoads.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
-
-        List<TopicMetadata> own =
-                view.topics().values().stream()
-                        .filter(topic -> GroupTopic.isOne(topic.name()))
-                        .filter(topic -> isLedHere(Optional.of(topic), StoredTopic.of(topic)))
-                        .toList();
-        if (!own.isEmpty()) {
-            Map<Long, TopicMetadata> byId = new ConcurrentHashMap<>();
-            view.topics().values().forEach(topic -> byId.put(topic.id(), topic));
-            own.forEach(group -> watch(group, byId));
+        var unloaded = new ArrayList<TopicMetadata>();
+        for (String name : names) {
+            GroupTerm term = terms.get(name);
+            // Read after the term, so that a term is never judged by a view that is older than it.
+            Optional<TopicMetadata> own =
+                    metadata.view()
+                            .topic(name)
+                            .filter(topic -> isLedHere(Optional.of(topic), StoredTopic.of(topic)));
+            if (term != null && own.isPresent()) {
+                watch(own.get(), term.topic().knownIn(metadata.view()));
+            } else if (term != null) {
+                forget(term);
+            } else {
+                own.ifPresent(unloaded::add);
+            }
         }
+        if (!unloaded.isEmpty()) {
+            Map<Long, TopicMetadata> byId = new HashMap<>();
+            metadata.view().topics().values().forEach(topic -> byId.put(topic.id(), topic));
+            for (TopicMetadata own : unloaded) {
+                watch(
+                        own,
+                        Optional.ofNullable(
+                                byId.get(GroupTopic.of(own.name()).orElseThrow().topicId())));
+            }
+        }
+    }
+
+    private void wakeIfClockHasStepped() {
+        long offset = wallOffsetMillis();
+        if (Math.abs(offset - wallOffsetMillis) > ClusterClock.TOLERANCE_MILLIS) {
+            wallOffsetMillis = offset;
+            terms.values().forEach(GroupTerm::wake);
+        }
+    }
+
+    private long wallOffsetMillis() {
+        return clockMillis.getAsLong() - TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime());
+    }
+
+    /** Ends the background work of all groups. */
+    public void stop() {
+        terms.values().forEach(GroupTerm::end);
+    }
+
+    /**
+     * Completes when a TAKE of the group may find an entry, or after about that time. It completes
+     * at once if this node has not loaded the group.
+     *
+     * @param own the name of the group's own topic
+     */
+    public CompletionStage<Void> awaitWork(String own, int millisMax) {
+        GroupTerm term = terms.get(own);
+        return term == null ? CompletableFuture.completedStage(null) : term.awaitWork(millisMax);
     }
 
     private boolean isLedHere(Optional<TopicMetadata> now, StoredTopic own) {
@@ -346,26 +450,38 @@ public final class Groups {
                 .isPresent();
     }
 
-    private void watch(TopicMetadata own, Map<Long, TopicMetadata> byId) {
-        TopicMetadata topic = byId.get(GroupTopic.of(own.name()).orElseThrow().topicId());
-        if (topic == null) {
+    private void watch(TopicMetadata own, Optional<TopicMetadata> topic) {
+        if (topic.isEmpty()) {
             metadata.propose(new MetadataCommand.DeleteTopic(own.name(), own.id()));
+            changed.add(own.name());
         } else {
-            coordinator(own, StoredTopic.of(topic));
-            createInherited(topic, GroupTopic.of(own.name()).orElseThrow().group());
+            coordinator(own, StoredTopic.of(topic.get()));
+            if (topic.get().partition() == 0
+                    && createInherited(
+                            topic.get(), GroupTopic.of(own.name()).orElseThrow().group())) {
+                changed.add(own.name());
+            }
         }
     }
 
-    /** Creates a group's state in added partitions, so that it is reported before workers ask. */
-    private void createInherited(TopicMetadata topic, String group) {
+    /**
+     * Creates a group's state in added partitions, so that it is reported before workers ask.
+     *
+     * @return whether any partition lacked it
+     */
+    private boolean createInherited(TopicMetadata topic, String group) {
         ClusterMetadata view = metadata.view();
-        view.partitionsOf(topic.name()).stream()
-                .filter(partition -> InheritedGroups.includes(view, partition, group))
-                .filter(
-                        partition ->
-                                view.topic(new GroupTopic(partition.id(), group).name()).isEmpty())
-                .limit(INHERITED_MAX)
-                .forEach(partition -> node.ask(new GroupCommand.State(partition.name(), group)));
+        List<TopicMetadata> lacking =
+                view.partitionsOf(topic.name()).stream()
+                        .filter(partition -> InheritedGroups.includes(view, partition, group))
+                        .filter(
+                                partition ->
+                                        view.topic(new GroupTopic(partition.id(), group).name())
+                                                .isEmpty())
+                        .limit(INHERITED_MAX)
+                        .toList();
+        lacking.forEach(partition -> node.ask(new GroupCommand.State(partition.name(), group)));
+        return !lacking.isEmpty();
     }
 
     /** Answers a request about a group whose own topic has its open segment here. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,7 @@ final class StoredState {
     private final GroupLog log;
     private final LongSupplier clockMillis;
     private final BooleanSupplier isCoordinator;
+    private volatile LongConsumer whenDueEarlier = dueMillis -> {};
     private GroupState state;
     private long changeMarkMillis;
     private long lastMarkMillis;
@@ -76,16 +78,28 @@ final class StoredState {
      */
     <T> T with(Function<GroupState, T> work) {
         T result;
+        long dueBefore;
+        long due;
         synchronized (this) {
             if (state == null) {
                 throw new RefusedException(
                         ErrorCode.NO_GROUP,
                         "no such group; create it with 'walrus group create' or GROUPSET");
             }
+            dueBefore = state.pending().firstDueMillis();
             result = work.apply(state);
+            due = state.pending().firstDueMillis();
         }
         log.flush();
+        if (due < dueBefore) {
+            whenDueEarlier.accept(due);
+        }
         return result;
+    }
+
+    /** Sets the listener that gets the first due time whenever that moves to an earlier time. */
+    void whenDueEarlier(LongConsumer listener) {
+        whenDueEarlier = listener;
     }
 
     /** As {@link #with}, for work that has no result. */
@@ -125,25 +139,35 @@ final class StoredState {
     }
 
     /**
-     * Records that time has passed, as long as a deadline is running; call it periodically. The
-     * interval is a quarter of the time since the last change, within limits. The next coordinator
-     * prolongs deadlines by at most that interval.
+     * Records that time has passed, as long as a deadline is running. The interval is a quarter of
+     * the time since the last change, within limits. The next coordinator prolongs deadlines by at
+     * most that interval.
      */
     void markTime() {
         long now = clockMillis.getAsLong();
         synchronized (this) {
-            long interval =
-                    Math.min(
-                            IDLE_MARK_MILLIS_MAX,
-                            Math.max(IDLE_MARK_MILLIS_MIN, (now - changeMarkMillis) / 4));
-            if (state.pending().size() == 0
-                    || lastMarkMillis >= lastDeadlineMillis
-                    || now - lastMarkMillis < interval) {
+            if (now < nextMarkMillis()) {
                 return;
             }
             lastMarkMillis = now;
         }
         log.offer(GroupRecords.of(GroupChange.timeMark(now)));
+    }
+
+    /** The time of the next mark, or {@link Long#MAX_VALUE} if no deadline is running. */
+    synchronized long nextMarkMillis() {
+        if (state.pending().size() == 0 || lastMarkMillis >= lastDeadlineMillis) {
+            return Long.MAX_VALUE;
+        }
+        // A third of the time up to the last mark is a quarter of the time up to the next.
+        long interval = (lastMarkMillis - changeMarkMillis) / 3;
+        return lastMarkMillis
+                + Math.min(IDLE_MARK_MILLIS_MAX, Math.max(IDLE_MARK_MILLIS_MIN, interval));
+    }
+
+    /** Whether a hold or a retry delay may end after this time. */
+    synchronized boolean hasDeadlineAfter(long millis) {
+        return lastDeadlineMillis > millis;
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Partition;
 import java.util.stream.Stream;
@@ -18,13 +17,6 @@ final class ClientTopics {
 
     static Stream<TopicMetadata> partitions(ClusterMetadata view) {
         return view.topics().values().stream().filter(partition -> !partition.isInternal());
-    }
-
-    static long partitionsLedBy(ClusterMetadata view, int node) {
-        return partitions(view)
-                .map(TopicMetadata::lastSegment)
-                .filter(last -> last.state() == SegmentState.OPEN && last.leaderNode() == node)
-                .count();
     }
 
     /** The name with which a client addresses this partition alone. */

@@ -43,7 +43,7 @@ final class ClusterReport {
         row.put("draining", status.view().isDraining(node.id()));
         row.put("voter", raft.voters().contains(node.id()));
         row.put("boot", node.boot());
-        row.put("segmentsLed", ClientTopics.partitionsLedBy(status.view(), node.id()));
+        row.put("segmentsLed", status.topicCounts().ledBy(node.id()));
         Long index = raft.replicatedIndex().get(node.id());
         if (index != null) {
             row.put("replicatedIndex", index);

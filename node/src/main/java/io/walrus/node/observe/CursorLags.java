@@ -22,8 +22,12 @@ final class CursorLags {
      */
     static CompletionStage<List<CursorLag>> of(NodeStatus node) {
         var asked = new ArrayList<CompletableFuture<List<CursorLag>>>();
+        int self = node.facts().nodeId();
         for (TopicMetadata topic : node.view().topics().values()) {
-            if (asked.size() < CURSORS_MAX && isLedHere(node, topic) && !topic.isInternal()) {
+            if (asked.size() == CURSORS_MAX) {
+                break;
+            }
+            if (isLedBy(self, topic) && !topic.isInternal()) {
                 asked.add(lags(node, topic).toCompletableFuture());
             }
         }
@@ -37,9 +41,9 @@ final class CursorLags {
                                         .toList());
     }
 
-    private static boolean isLedHere(NodeStatus node, TopicMetadata topic) {
+    private static boolean isLedBy(int node, TopicMetadata topic) {
         SegmentMetadata last = topic.lastSegment();
-        return last.state() == SegmentState.OPEN && last.leaderNode() == node.facts().nodeId();
+        return last.state() == SegmentState.OPEN && last.leaderNode() == node;
     }
 
     private static CompletionStage<List<CursorLag>> lags(NodeStatus node, TopicMetadata topic) {

@@ -1,6 +1,7 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.ViewChange;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -18,6 +19,7 @@ public final class EventLog {
 
     private final LongSupplier wallMillis;
     private final Deque<NodeEvent> events = new ArrayDeque<>();
+    private final ChangedTopics changes = new ChangedTopics();
     private ClusterMetadata known;
     private int leader = -1;
     private long count;
@@ -41,6 +43,11 @@ public final class EventLog {
         }
     }
 
+    /** Notes which topics have changed, so that {@link #onView} need not compare all of them. */
+    public void onChange(ViewChange change) {
+        changes.onChange(change);
+    }
+
     /**
      * Notes what is different from the view before; the first one is where it begins.
      *
@@ -49,7 +56,7 @@ public final class EventLog {
     public synchronized void onView(Supplier<ClusterMetadata> newest) {
         ClusterMetadata view = newest.get();
         if (known != null) {
-            ViewChanges.between(known, view, this::add);
+            ViewChanges.between(known, view, changes.between(known, view), this::add);
         }
         known = view;
     }

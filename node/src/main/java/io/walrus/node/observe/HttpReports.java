@@ -208,7 +208,7 @@ public final class HttpReports {
         report.set("replicas", replicasNode());
         ArrayNode shown = report.putArray("topics");
         topicsOfClients().limit(LIVE_TOPICS_MAX).forEach(topic -> shown.add(topics.recent(topic)));
-        report.put("topicCount", topicsOfClients().count());
+        report.put("topicCount", status.topicCounts().topics());
         report.set("cursors", JSON.valueToTree(readers.cursors()));
         report.set("groups", JSON.valueToTree(readers.groups()));
         report.set("kafkaGroups", kafkaGroupsNode(readers.kafkaGroups()));

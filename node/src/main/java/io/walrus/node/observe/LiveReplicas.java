@@ -5,7 +5,9 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Which replicas segments lack, by one view. A node that is away, draining or lagging is not
@@ -18,9 +20,13 @@ final class LiveReplicas {
     private final List<NodeMetadata> live;
 
     LiveReplicas(ClusterMetadata view, NodeStatus status) {
+        this(view, status, status.liveNodes());
+    }
+
+    LiveReplicas(ClusterMetadata view, NodeStatus status, Set<Integer> liveNodes) {
         this.status = status;
         this.view = view;
-        this.live = status.liveNodes().stream().flatMap(node -> view.node(node).stream()).toList();
+        this.live = liveNodes.stream().flatMap(node -> view.node(node).stream()).toList();
     }
 
     /** How many replicas the segment lacks. */
@@ -29,7 +35,7 @@ final class LiveReplicas {
         return missing(topic, segment, isOpen ? status.lagging(topic, segment) : List.of());
     }
 
-    private int missing(TopicMetadata topic, SegmentMetadata segment, List<Integer> lagging) {
+    int missing(TopicMetadata topic, SegmentMetadata segment, List<Integer> lagging) {
         if (segment.isSealedEmpty()) {
             return 0;
         }
@@ -42,21 +48,19 @@ final class LiveReplicas {
 
     /** The sum over all topics. */
     ReplicaCounts count() {
-        long segments = 0;
-        long replicas = 0;
-        long lost = 0;
+        ReplicaCounts known = status.topicCounts().replicas();
+        long replicas = known.replicas();
         long lagging = 0;
-        for (TopicMetadata topic : view.topics().values()) {
-            for (SegmentMetadata segment : topic.segments()) {
+        for (StoredSegment open : status.laggingSegments()) {
+            TopicMetadata topic = open.topic().knownIn(view).orElse(null);
+            SegmentMetadata segment = open.knownIn(view).orElse(null);
+            if (topic != null && segment != null) {
+                int counted = missing(topic, segment, List.of());
                 int missing = missing(topic, segment);
-                if (missing > 0) {
-                    segments++;
-                    replicas += missing;
-                    lost += segment.isLost(view) ? 1 : 0;
-                    lagging += missing(topic, segment, List.of()) == 0 ? 1 : 0;
-                }
+                replicas += missing - counted;
+                lagging += counted == 0 && missing > 0 ? 1 : 0;
             }
         }
-        return new ReplicaCounts(segments, replicas, lost, lagging);
+        return new ReplicaCounts(known.segments() + lagging, replicas, known.lost(), lagging);
     }
 }

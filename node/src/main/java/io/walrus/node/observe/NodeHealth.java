@@ -44,7 +44,7 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
         }
         int live = node.liveNodes().size();
         int all = node.view().nodes().size();
-        long topics = ClientTopics.of(node.view()).count();
+        long topics = node.topicCounts().topics();
         return "%s is ready; %s; %d %s%s."
                 .formatted(
                         who,

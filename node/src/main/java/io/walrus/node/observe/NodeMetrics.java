@@ -114,11 +114,9 @@ public final class NodeMetrics implements StorageObserver {
 
     private void registerCluster() {
         gauge(MetricName.LEASE_LEFT, node -> Math.max(0, node.leaseNanosLeft()) / NANOS_PER_SECOND);
-        gauge(MetricName.TOPICS, node -> ClientTopics.of(node.view()).count());
-        gauge(MetricName.PARTITIONS, node -> ClientTopics.partitions(node.view()).count());
-        gauge(
-                MetricName.LED_SEGMENTS,
-                node -> ClientTopics.partitionsLedBy(node.view(), node.facts().nodeId()));
+        gauge(MetricName.TOPICS, node -> node.topicCounts().topics());
+        gauge(MetricName.PARTITIONS, node -> node.topicCounts().partitions());
+        gauge(MetricName.LED_SEGMENTS, node -> node.topicCounts().ledBy(node.facts().nodeId()));
         gauge(MetricName.LIVE_NODES, node -> node.liveNodes().size());
         gauge(MetricName.RAFT_LEADER, node -> node.raft().leader());
         gauge(MetricName.RAFT_TERM, node -> node.raft().term());

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
@@ -47,6 +48,19 @@ public interface NodeStatus {
 
     /** The followers that lag in an open segment; empty unless this node leads it. */
     List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment);
+
+    /** The open segments of this node in which a follower lags. */
+    default List<StoredSegment> laggingSegments() {
+        return view().topics().values().stream()
+                .filter(topic -> !lagging(topic, topic.lastSegment()).isEmpty())
+                .map(topic -> StoredSegment.of(topic, topic.lastSegment().number()))
+                .toList();
+    }
+
+    /** The sums over all topics. */
+    default TopicCensus.Counts topicCounts() {
+        return new TopicCensus().count(this);
+    }
 
     /** This node's seals, copies and rollovers that make no progress, longest first. */
     List<Stalls.Stall> stalls();

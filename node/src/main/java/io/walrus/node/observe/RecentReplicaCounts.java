@@ -4,8 +4,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Counts at most once a second, since that looks at every segment and METRICS is asked often. Any
- * thread; two that come at once may both count.
+ * Counts at most once a second, since that looks at every segment that this node replicates, and
+ * METRICS is asked often. Any thread; two that come at once may both count.
  */
 public final class RecentReplicaCounts implements Supplier<ReplicaCounts> {
 

@@ -11,7 +11,7 @@ package io.walrus.node.observe;
  */
 public record ReplicaCounts(long segments, long replicas, long lost, long lagging) {
 
-    /** Looks at every segment. */
+    /** Adds the followers that lag to the counts from the metadata. */
     public static ReplicaCounts of(NodeStatus status) {
         return new LiveReplicas(status.view(), status).count();
     }

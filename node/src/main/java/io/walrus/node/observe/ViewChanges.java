@@ -5,6 +5,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import java.util.Collection;
 import java.util.Optional;
 
 /** Tells in words what happened between two views of the cluster. Pure but for its sink. */
@@ -18,11 +19,16 @@ final class ViewChanges {
 
     private ViewChanges() {}
 
-    static void between(ClusterMetadata before, ClusterMetadata after, Sink sink) {
+    /**
+     * @param names includes every topic that differs
+     */
+    static void between(
+            ClusterMetadata before, ClusterMetadata after, Collection<String> names, Sink sink) {
         nodes(before, after, sink);
-        for (TopicMetadata topic : after.topics().values()) {
-            TopicMetadata old = before.topics().get(topic.name());
-            if (old == topic || topic.isInternal()) {
+        for (String name : names) {
+            TopicMetadata topic = after.topics().get(name);
+            TopicMetadata old = before.topics().get(name);
+            if (topic == null || old == topic || topic.isInternal()) {
                 continue;
             }
             if (old == null || old.id() != topic.id()) {
@@ -34,7 +40,9 @@ final class ViewChanges {
                 grown(old, topic, sink);
             }
         }
-        ClientTopics.of(before)
+        names.stream()
+                .flatMap(name -> before.topic(name).stream())
+                .filter(old -> old.partition() == 0 && !old.isInternal())
                 .map(TopicMetadata::name)
                 .filter(name -> !after.topics().containsKey(name))
                 .forEach(name -> sink.happened("topic", name, 0, "topic deleted"));

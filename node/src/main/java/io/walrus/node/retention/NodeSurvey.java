@@ -6,6 +6,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
 import java.util.Map;
 import java.util.Set;
@@ -25,8 +26,6 @@ public final class NodeSurvey {
     private static final String STEADY = "steady_clock_millis";
     private static final String FULL = "disk_full";
 
-    private static final long RETRY_MILLIS = 500;
-
     private final int self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -36,7 +35,7 @@ public final class NodeSurvey {
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
     private final Set<Integer> fullDisks = ConcurrentHashMap.newKeySet();
-    private volatile long retriedMillis = -RETRY_MILLIS;
+    private final Ticker ticker = new Ticker(this::askAgain);
 
     public NodeSurvey(
             int self,
@@ -90,17 +89,19 @@ public final class NodeSurvey {
         return checkDisk();
     }
 
-    /** Asks the nodes that have never answered, and those whose disks may have space again. */
-    public void tick() {
-        long now = clock.monotonicMillis();
-        if (now - retriedMillis < RETRY_MILLIS) {
-            return;
-        }
-        retriedMillis = now;
-        askOthers(node -> !answered.contains(node) || fullDisks.contains(node));
+    /** Runs while a member has never answered, or a disk is full. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    private boolean askAgain() {
+        Predicate<Integer> isDue =
+                node -> (node != self && !answered.contains(node)) || fullDisks.contains(node);
+        askOthers(isDue);
         if (fullDisks.contains(self)) {
             checkDisk();
         }
+        return metadata.view().nodes().keySet().stream().anyMatch(isDue);
     }
 
     private CompletionStage<Void> checkDisk() {
@@ -150,6 +151,7 @@ public final class NodeSurvey {
     private void setFull(int node, boolean isFull) {
         if (isFull) {
             fullDisks.add(node);
+            ticker.request();
         } else {
             fullDisks.remove(node);
         }

@@ -1,5 +1,6 @@
 package io.walrus.node.retention;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.RemoveSegments;
@@ -8,6 +9,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
@@ -15,10 +17,12 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,7 +56,12 @@ public final class RetentionMonitor {
     private final SerialTask rounds = new SerialTask(this::applyNext);
 
     /** The topics that the current pass has not reached yet; used by one round at a time. */
-    private Iterator<TopicMetadata> due = Collections.emptyIterator();
+    private Iterator<String> pass = Collections.emptyIterator();
+
+    private final DueTopics due = new DueTopics();
+
+    /** The cluster's rule at the last change of the metadata. */
+    private volatile RetentionRule clusterRule = RetentionRule.EVERYTHING;
 
     public RetentionMonitor(
             LeaseHolder self,
@@ -111,9 +120,32 @@ public final class RetentionMonitor {
         survey.refresh().whenComplete((checked, failure) -> rounds.request());
     }
 
-    /** Call it often; it asks other nodes only while something about them is unknown or urgent. */
-    public void tick() {
-        survey.tick();
+    /** Has the next pass check the changed topics, if this node applies a rule to them. */
+    public void onChange(ViewChange change) {
+        ClusterMetadata view = change.view();
+        boolean hasNewRule = !clusterRule.equals(view.retention());
+        clusterRule = view.retention();
+        if (change.topics().isEmpty()) {
+            survey.ticker().request();
+        }
+        for (String name :
+                change.topics().filter(names -> !hasNewRule).orElse(view.topics().keySet())) {
+            if (metadata.view().topic(name).filter(this::isDue).isPresent()) {
+                due.add(name);
+            } else {
+                due.wake(name);
+            }
+        }
+    }
+
+    /** Has the next pass check a topic that has new entries. Cheap enough for every append. */
+    public void onAppended(String topic) {
+        due.wake(topic);
+    }
+
+    /** Asks other nodes while something about them is unknown or urgent. */
+    public Ticker surveyTicker() {
+        return survey.ticker();
     }
 
     /** Starts to remove the segments that a trim has emptied. */
@@ -133,32 +165,66 @@ public final class RetentionMonitor {
     }
 
     private CompletionStage<Void> applyNext() {
-        if (!due.hasNext()) {
-            due = metadata.view().topics().values().stream().filter(this::isDue).iterator();
+        if (!pass.hasNext()) {
+            // A full disk concerns every topic.
+            pass =
+                    due.at(
+                                    survey.fullDisks().isEmpty()
+                                            ? survey.clock().latestMillis()
+                                            : Long.MAX_VALUE)
+                            .iterator();
         }
-        if (!due.hasNext()) {
+        if (!pass.hasNext()) {
             return CompletableFuture.completedStage(null);
         }
-        TopicMetadata topic = due.next();
-        if (due.hasNext()) {
+        String name = pass.next();
+        if (pass.hasNext()) {
             rounds.request();
         }
-        StoredTopic stored = StoredTopic.of(topic);
-        return trimmed.free(stored)
+        due.remove(name);
+        Optional<TopicMetadata> topic = metadata.view().topic(name).filter(this::isDue);
+        if (topic.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        due.beginCheck(name);
+        StoredTopic stored = StoredTopic.of(topic.get());
+        return CompletableFuture.completedStage(stored)
+                .thenCompose(trimmed::free)
                 .thenCompose(
                         freed ->
                                 stored.knownIn(metadata.view())
                                         .filter(this::hasRule)
                                         .map(this::apply)
-                                        .orElseGet(() -> CompletableFuture.completedStage(null)));
+                                        .orElseGet(
+                                                () ->
+                                                        CompletableFuture.completedStage(
+                                                                Long.MAX_VALUE)))
+                .handle(
+                        (nextMillis, failure) -> {
+                            boolean isUnfinished =
+                                    failure != null
+                                            || stored.knownIn(metadata.view())
+                                                    .filter(TrimmedSegments::canFree)
+                                                    .isPresent();
+                            due.endCheck(name, isUnfinished ? 0 : nextMillis);
+                            return null;
+                        });
     }
 
-    private CompletionStage<Void> apply(TopicMetadata topic) {
+    /** Completes with the time of the next check. */
+    private CompletionStage<Long> apply(TopicMetadata topic) {
         RetentionRule rule = metadata.view().retentionOf(topic);
         return CompletableFuture.completedStage(rule)
                 .thenCompose(now -> facts(topic, now))
-                .thenCompose(facts -> apply(topic, rule, RetentionPlan.of(facts)))
-                .exceptionally(failure -> tell(topic, Refusals.of(failure).message()));
+                .thenCompose(
+                        facts ->
+                                apply(topic, rule, RetentionPlan.of(facts))
+                                        .thenApply(applied -> RetentionPlan.nextCheckMillis(facts)))
+                .exceptionally(
+                        failure -> {
+                            tell(topic, Refusals.of(failure).message());
+                            return 0L;
+                        });
     }
 
     private CompletionStage<Void> apply(
@@ -235,12 +301,11 @@ public final class RetentionMonitor {
         }
     }
 
-    private static Void tell(TopicMetadata topic, String why) {
+    private static void tell(TopicMetadata topic, String why) {
         LOG.log(
                 System.Logger.Level.WARNING,
                 "could not remove old segments of {0} and will try again: {1}",
                 topic.name(),
                 why);
-        return null;
     }
 }

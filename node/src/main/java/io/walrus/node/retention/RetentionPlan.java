@@ -115,6 +115,51 @@ public record RetentionPlan(
                 before > usual);
     }
 
+    /**
+     * Returns the time before which a topic needs no check, unless it gets entries, its metadata
+     * changes or a disk fills up. The result is 0 if it depends on readers, which report no moves,
+     * or on facts that are missing.
+     */
+    static long nextCheckMillis(Facts facts) {
+        TopicMetadata topic = facts.topic();
+        RetentionRule rule = facts.rule();
+        boolean isComplete =
+                facts.earliestMillis() != 0
+                        && topic.segments().stream()
+                                .allMatch(
+                                        segment ->
+                                                segment.count().orElse(0) == 0
+                                                        || facts.sizes()
+                                                                .containsKey(segment.number()));
+        boolean mayRemove =
+                topic.segments().size() > 1
+                        && (!rule.isLimited()
+                                || firstWithinLimits(facts) > topic.firstSegment().number());
+        if (!isComplete || mayRemove || closesOpen(facts)) {
+            return 0;
+        }
+        SegmentSize open = facts.size(topic.lastSegment());
+        if (!rule.isLimited()) {
+            return open.entries() == 0 ? Long.MAX_VALUE : after(open.oldestMillis(), PASSED_MILLIS);
+        }
+        if (rule.ageMillis() == 0) {
+            return Long.MAX_VALUE;
+        }
+        long closing =
+                open.entries() == 0
+                        ? Long.MAX_VALUE
+                        : after(open.oldestMillis(), rule.ageMillis() / PARTS);
+        return topic.segments().stream()
+                .mapToLong(segment -> facts.size(segment).newestMillis())
+                .filter(newest -> newest > 0)
+                .map(newest -> after(newest, rule.ageMillis()))
+                .reduce(closing, Math::min);
+    }
+
+    private static long after(long millis, long ageMillis) {
+        return millis + Math.min(ageMillis, Long.MAX_VALUE / 2);
+    }
+
     /** Whether a segment is removed. */
     public boolean removesAny() {
         return segments > 0;

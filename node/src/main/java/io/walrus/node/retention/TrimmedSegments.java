@@ -55,6 +55,15 @@ final class TrimmedSegments {
         return !topic.beginning().equals(new CursorPosition(topic.firstSegment().number(), 0));
     }
 
+    /**
+     * Returns whether a segment is completely trimmed, or may be because its count is not known.
+     */
+    static boolean canFree(TopicMetadata topic) {
+        return hasAny(topic)
+                && (firstToKeep(topic) > topic.firstSegment().number()
+                        || topic.firstSegment().count().isEmpty());
+    }
+
     /** Frees what can be freed now. A failure is logged, and the next pass of retention retries. */
     CompletionStage<Void> free(StoredTopic stored) {
         Optional<TopicMetadata> topic =

@@ -134,9 +134,21 @@ public final class DataPlane {
                                 metadata.view()
                                         .node(node)
                                         .map(leader -> peers.waitAt(leader, wait))
-                                        .orElse(Future.succeededFuture(false)),
+                                        .orElse(Future.succeededFuture(false))
+                                        // The end of a watch starts the next one, which may fail at
+                                        // once too.
+                                        .recover(
+                                                failure ->
+                                                        Future.fromCompletionStage(
+                                                                        scheduler.delay(
+                                                                                options
+                                                                                        .leaseSyncMillis()))
+                                                                .map(false)),
                         topic -> handlers().wake(topic));
-        var longPolls = new LongPolls(self, metadata, store, peers, cursors, watches, clockNanos);
+        var groupWatches = new GroupWatches(self.nodeId(), metadata, peers, groups, clockNanos);
+        var longPolls =
+                new LongPolls(
+                        self, metadata, store, peers, cursors, watches, groupWatches, clockNanos);
         this.handlers =
                 new RequestHandlers(
                         self,
@@ -156,6 +168,8 @@ public final class DataPlane {
                         retention,
                         new ReplyMemory(memory),
                         clockNanos);
+
+        handlers.longTakes().watchWith(groupWatches);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
@@ -190,6 +204,7 @@ public final class DataPlane {
                 topic -> {
                     handlers.wake(topic.name());
                     recordReads.wake(topic.name());
+                    retention.onAppended(topic.name());
                 });
     }
 
@@ -262,6 +277,11 @@ public final class DataPlane {
     /** The followers that lag in an open segment; empty unless this node leads it. */
     public List<Integer> lagging(StoredSegment segment) {
         return replication.lagging(segment);
+    }
+
+    /** The open segments of this node in which a follower lags. */
+    public List<StoredSegment> laggingSegments() {
+        return replication.laggingSegments();
     }
 
     /** This node's seals, copies and rollovers that make no progress, longest first. */

@@ -15,6 +15,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Sends requests about groups to their coordinators: each group has a topic of its own for its
@@ -159,16 +160,10 @@ final class GroupHandlers {
         ClusterMetadata view = metadata.view();
         long firstId = view.topic(topic.topicName()).orElse(topic).id();
         var names = new JsonArray();
-        view.topics().keySet().stream()
-                .map(GroupTopic::of)
-                .flatMap(Optional::stream)
-                .filter(
-                        own ->
-                                own.topicId() == topic.id()
-                                        || (own.topicId() == firstId
-                                                && InheritedGroups.includes(
-                                                        view, topic, own.group())))
-                .map(GroupTopic::group)
+        Stream.concat(
+                        Groups.namesIn(view, topic.id()),
+                        Groups.namesIn(view, firstId)
+                                .filter(group -> InheritedGroups.includes(view, topic, group)))
                 .distinct()
                 .sorted()
                 .forEach(names::add);

@@ -2,7 +2,7 @@ package io.walrus.node.routing;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.Command;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -10,12 +10,12 @@ import java.util.function.Consumer;
  * Long polls of this node at the leaders of topics, so that an append wakes the consumers here
  * without a timer.
  *
- * <p>Each takes a connection, so consumers of a topic share one and their number is limited. They
- * are hints only: a consumer without one is checked at the next tick. Any thread; nothing blocks.
+ * <p>Each takes a connection, so consumers of a topic share one and their number is limited. A
+ * consumer without one is checked at each tick. Any thread; nothing blocks.
  */
 final class LeaderWatches {
     static final int WATCHES_MAX = 256;
-    private static final int WATCH_MILLIS = 1_000;
+    private static final int WATCH_MILLIS = 4_000;
 
     /** Sends a WAIT to a node; completes with true if there is an entry. */
     interface Leaders {
@@ -25,28 +25,35 @@ final class LeaderWatches {
     private record Watch(int node, String topic, int segment) {}
 
     private final Leaders leaders;
-    private final Consumer<String> whenReadable;
-    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+    private final Consumer<String> whenEnded;
 
-    LeaderWatches(Leaders leaders, Consumer<String> whenReadable) {
+    /** The offset at which each one waits. */
+    private final Map<Watch, Long> watches = new ConcurrentHashMap<>();
+
+    LeaderWatches(Leaders leaders, Consumer<String> whenEnded) {
         this.leaders = leaders;
-        this.whenReadable = whenReadable;
+        this.whenEnded = whenEnded;
     }
 
     /**
-     * Reports the topic when the node has an entry at that place; segment 0 is the shared cursor.
+     * Reports the topic when the node has an entry at that place, or when the watch ends without
+     * one. Segment 0 is the shared cursor.
+     *
+     * @return false if such an entry may not be reported
      */
-    void watch(int node, String topic, int segment, long offset) {
+    boolean watch(int node, String topic, int segment, long offset) {
         var watch = new Watch(node, topic, segment);
-        if (watches.size() < WATCHES_MAX && watches.add(watch)) {
-            leaders.waitAt(node, new Command.Wait(topic, segment, offset, WATCH_MILLIS))
-                    .onComplete(
-                            found -> {
-                                watches.remove(watch);
-                                if (found.succeeded() && found.result()) {
-                                    whenReadable.accept(topic);
-                                }
-                            });
+        boolean isFull = watches.size() >= WATCHES_MAX;
+        Long running = isFull ? watches.get(watch) : watches.putIfAbsent(watch, offset);
+        if (isFull || running != null) {
+            return running != null && running <= offset;
         }
+        leaders.waitAt(node, new Command.Wait(topic, segment, offset, WATCH_MILLIS))
+                .onComplete(
+                        ended -> {
+                            watches.remove(watch);
+                            whenEnded.accept(topic);
+                        });
+        return true;
     }
 }

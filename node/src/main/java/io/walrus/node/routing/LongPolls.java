@@ -17,6 +17,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,10 +40,10 @@ import java.util.function.LongSupplier;
 /**
  * WAIT requests, which are answered once there is an entry at a position.
  *
- * <p>A position on this node is checked when entries of its topic are acknowledged, when the
- * metadata changes, and at each tick. A position on another node is checked when {@link
- * LeaderWatches} reports an entry and at each tick, with a WAIT of no duration, so that it blocks
- * no other replies there.
+ * <p>A position is checked when entries of its topic are acknowledged here, when the topic's
+ * metadata changes, and when a watch of {@link LeaderWatches} ends. It is checked at each tick only
+ * while none of these would report an entry. Another node is asked with a WAIT of no duration, so
+ * that it blocks no other replies there.
  *
  * <p>Only the holder of the lease knows that nothing has arrived. If it cannot be asked at the
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
@@ -49,11 +51,19 @@ import java.util.function.LongSupplier;
  */
 final class LongPolls {
 
-    /** A WAIT whose connection is closed stays until its next check. */
     private static final int POLLS_MAX = 20_000;
 
     /** How long a WAIT outlasts its time-out if that falls into a rollover or a failover. */
     private static final long LEADER_NANOS = 3_000_000_000L;
+
+    /** The longest time for which a waiting request outlasts its connection. */
+    static final long DISCONNECT_CHECK_NANOS = 1_000_000_000L;
+
+    /** The longest time between two checks, which covers a shared cursor that has moved back. */
+    private static final long REST_NANOS_MAX = 5_000_000_000L;
+
+    private static final Comparator<LongPoll> OLDEST_FIRST =
+            Comparator.comparingLong(poll -> poll.number);
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -61,6 +71,8 @@ final class LongPolls {
     private final PeerLinks peers;
     private final SharedCursors cursors;
     private final LeaderWatches watches;
+    private final GroupWatches groupWatches;
+    private final Ticker ticker = new Ticker(this::tick);
     private final LongSupplier clockNanos;
     private final Map<String, Set<LongPoll>> pollsByTopic = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -74,7 +86,9 @@ final class LongPolls {
             PeerLinks peers,
             SharedCursors cursors,
             LeaderWatches watches,
+            GroupWatches groupWatches,
             LongSupplier clockNanos) {
+        this.groupWatches = groupWatches;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -86,6 +100,10 @@ final class LongPolls {
 
     /** Replies OK once there is an entry, EMPTY at the time-out. */
     void add(TopicMetadata topic, Command.Wait wait, RoutedRequest request) {
+        if (GroupWatches.isWatch(wait, request)) {
+            groupWatches.answer(wait, request);
+            return;
+        }
         if (count.incrementAndGet() > POLLS_MAX) {
             count.decrementAndGet();
             request.answer()
@@ -102,10 +120,7 @@ final class LongPolls {
                 wait.topic(),
                 (name, polls) -> {
                     Set<LongPoll> all =
-                            polls == null
-                                    ? new ConcurrentSkipListSet<>(
-                                            Comparator.comparingLong(one -> one.number))
-                                    : polls;
+                            polls == null ? new ConcurrentSkipListSet<>(OLDEST_FIRST) : polls;
                     all.add(poll);
                     return all;
                 });
@@ -120,7 +135,32 @@ final class LongPolls {
         }
     }
 
-    /** The metadata has changed, or time has passed. */
+    /** Runs while a request has to be polled, and at the deadlines of the others. */
+    Ticker ticker() {
+        return ticker;
+    }
+
+    /** A check that leaves a request unanswered asks for the next tick itself. */
+    private boolean tick() {
+        long now = clockNanos.getAsLong();
+        long nanos = DISCONNECT_CHECK_NANOS;
+        for (Set<LongPoll> polls : pollsByTopic.values()) {
+            for (LongPoll poll : polls) {
+                long left = poll.nextCheckNanos - now;
+                if (left <= 0 || poll.request.isAbandoned()) {
+                    poll.look();
+                } else {
+                    nanos = Math.min(nanos, left);
+                }
+            }
+        }
+        if (!pollsByTopic.isEmpty()) {
+            ticker.requestAfter(TimeUnit.NANOSECONDS.toMillis(nanos) + 1);
+        }
+        return false;
+    }
+
+    /** The metadata of any topic may have changed. */
     void lookAgain() {
         pollsByTopic.values().forEach(polls -> polls.forEach(LongPoll::look));
     }
@@ -144,26 +184,27 @@ final class LongPolls {
     /**
      * OK if there is an entry, EMPTY if there is none yet, {@code NO_LEADER} if that is not known.
      */
-    private CompletionStage<Reply> answerTo(long topicId, Command.Wait wait, boolean isForwarded) {
+    private CompletionStage<Reply> answerTo(LongPoll poll) {
+        Command.Wait wait = poll.wait;
         if (closed) {
             return done(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"));
         }
         Optional<TopicMetadata> known =
-                new StoredTopic(wait.topic(), topicId).knownIn(metadata.view());
+                new StoredTopic(wait.topic(), poll.topicId).knownIn(metadata.view());
         if (known.isEmpty()) {
             return done(Reply.Err.unknownTopic(wait.topic()));
         }
         TopicMetadata topic = known.get();
         return wait.isAtSharedCursor()
-                ? atSharedCursor(topic, wait, isForwarded)
-                : atPlace(topic, wait, isForwarded);
+                ? atSharedCursor(topic, wait, poll)
+                : atPlace(topic, wait, poll);
     }
 
     private CompletionStage<Reply> atSharedCursor(
-            TopicMetadata topic, Command.Wait wait, boolean isForwarded) {
+            TopicMetadata topic, Command.Wait wait, LongPoll poll) {
         int leader = topic.lastSegment().leaderNode();
         if (leader != self.nodeId()) {
-            return elsewhere(topic, leader, wait, isForwarded);
+            return elsewhere(topic, leader, wait, poll);
         }
         var found = new CompletableFuture<Reply>();
         cursors.of(StoredTopic.of(topic)).read(SharedCursor.Read.peek(new Look(found)));
@@ -191,8 +232,7 @@ final class LongPolls {
         }
     }
 
-    private CompletionStage<Reply> atPlace(
-            TopicMetadata topic, Command.Wait wait, boolean isForwarded) {
+    private CompletionStage<Reply> atPlace(TopicMetadata topic, Command.Wait wait, LongPoll poll) {
         if (topic.isRemoved(wait.segment())) {
             return done(Reply.ok());
         }
@@ -204,7 +244,7 @@ final class LongPolls {
                             topic.lastSegment(),
                             new Command.Wait(
                                     topic.name(), topic.lastSegment().number(), Long.MAX_VALUE, 0),
-                            isForwarded)
+                            poll)
                     .thenApply(
                             reply ->
                                     reply instanceof Reply.Ok
@@ -218,13 +258,13 @@ final class LongPolls {
         }
         return segment.state() == SegmentState.SEALED
                 ? done(Reply.ok())
-                : atEndOf(topic, segment, wait, isForwarded);
+                : atEndOf(topic, segment, wait, poll);
     }
 
     private CompletionStage<Reply> atEndOf(
-            TopicMetadata topic, SegmentMetadata segment, Command.Wait wait, boolean isForwarded) {
+            TopicMetadata topic, SegmentMetadata segment, Command.Wait wait, LongPoll poll) {
         if (segment.leaderNode() != self.nodeId()) {
-            return elsewhere(topic, segment.leaderNode(), wait, isForwarded);
+            return elsewhere(topic, segment.leaderNode(), wait, poll);
         }
         StoredSegment held = StoredSegment.of(topic, segment.number());
         if (wait.offset() < store.readableCount(held)) {
@@ -240,18 +280,23 @@ final class LongPolls {
 
     /** If the other node cannot tell, the next tick asks again. */
     private CompletionStage<Reply> elsewhere(
-            TopicMetadata topic, int nodeId, Command.Wait wait, boolean isForwarded) {
+            TopicMetadata topic, int nodeId, Command.Wait wait, LongPoll poll) {
         Optional<NodeMetadata> node = metadata.view().node(nodeId);
-        if (isForwarded || node.isEmpty()) {
+        if (poll.request.isForwarded() || node.isEmpty()) {
             return done(unknown("node " + nodeId + " leads the topic"));
         }
         var once = new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0);
         return peers.askBriefly(node.get(), new PinnedCommand(topic.id(), 0, once))
                 .map(
                         reply -> {
-                            if (reply instanceof Reply.Empty && wait.timeoutMillis() > 0) {
-                                watches.watch(nodeId, wait.topic(), wait.segment(), wait.offset());
-                            }
+                            poll.isUnwatched =
+                                    !(reply instanceof Reply.Empty
+                                            && wait.timeoutMillis() > 0
+                                            && watches.watch(
+                                                    nodeId,
+                                                    wait.topic(),
+                                                    wait.segment(),
+                                                    wait.offset()));
                             return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
                                     ? unknown(err.message())
                                     : reply;
@@ -282,12 +327,18 @@ final class LongPolls {
         private final SerialTask looks = new SerialTask(this::lookNow);
         private final AtomicBoolean answered = new AtomicBoolean();
 
+        /** Whether the last check asked another node, which will not report a new entry. */
+        private volatile boolean isUnwatched;
+
+        private volatile long nextCheckNanos;
+
         LongPoll(long topicId, Command.Wait wait, RoutedRequest request, long nowNanos) {
             this.topicId = topicId;
             this.wait = wait;
             this.request = request;
             long waitNanos = wait.timeoutMillis() * 1_000_000L;
             this.deadlineNanos = nowNanos + waitNanos;
+            this.nextCheckNanos = nowNanos;
             this.leaderDeadlineNanos =
                     request.isForwarded()
                             ? deadlineNanos
@@ -304,19 +355,22 @@ final class LongPolls {
         }
 
         private CompletionStage<?> lookNow() {
+            isUnwatched = false;
             return answered.get()
                     ? CompletableFuture.completedStage(null)
-                    : answerTo(topicId, wait, request.isForwarded())
-                            .exceptionally(Refusals::of)
-                            .thenAccept(this::found);
+                    : answerTo(this).exceptionally(Refusals::of).thenAccept(this::found);
         }
 
         private void found(Reply reply) {
             boolean isUnknown = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_LEADER;
-            long nanosLeft =
-                    (isUnknown ? leaderDeadlineNanos : deadlineNanos) - clockNanos.getAsLong();
+            long now = clockNanos.getAsLong();
+            long nanosLeft = (isUnknown ? leaderDeadlineNanos : deadlineNanos) - now;
             if (nanosLeft <= 0 || !(isUnknown || reply instanceof Reply.Empty)) {
                 answer(reply);
+            } else {
+                nextCheckNanos =
+                        isUnknown || isUnwatched ? now : now + Math.min(nanosLeft, REST_NANOS_MAX);
+                ticker.request();
             }
         }
 

@@ -20,7 +20,12 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of a node that no request triggers: it follows the metadata, retries what waits or has
@@ -53,6 +58,11 @@ public final class Maintenance {
             Groups groups,
             CommittedOffsets committedOffsets) {}
 
+    private static final long SLOW_TICK_MILLIS = 500;
+
+    /** How many topics one round of the monitor checks although they have not changed. */
+    static final int SWEPT_TOPICS_MAX = 256;
+
     private final MetadataService metadata;
     private final PeerLinks peers;
     private final Stalls stalls;
@@ -61,8 +71,19 @@ public final class Maintenance {
     private final Requests requests;
     private volatile boolean isStarted;
 
+    /** Makes the parts see one change at a time, and guards the next two fields. */
+    private final Lock changing = new ReentrantLock();
+
+    private ClusterMetadata reportedView = ClusterMetadata.EMPTY;
+
+    /** The name at which the next sweep begins. */
+    private String sweptUpTo = "";
+
     /** The work that runs every {@link RoutingOptions#leaseSyncMillis} while it is pending. */
     private final List<Ticker> ticks = new ArrayList<>();
+
+    /** The work that runs every {@link #SLOW_TICK_MILLIS} while it is pending. */
+    private final List<Ticker> slowTicks = new ArrayList<>();
 
     /** The work that runs every {@link RoutingOptions#monitorMillis} while it is pending. */
     private final List<Ticker> monitors = new ArrayList<>();
@@ -81,19 +102,15 @@ public final class Maintenance {
         this.copies = copies;
         this.requests = requests;
 
-        ticks.add(always(requests.longPolls()::lookAgain));
+        ticks.add(requests.longPolls().ticker());
 
-        ticks.add(always(requests.handlers().longTakes()::lookAgain));
+        ticks.add(requests.handlers().longTakes().ticker());
 
-        ticks.add(always(requests.groups()::tick));
-
-        ticks.add(always(requests.committedOffsets()::tick));
+        ticks.add(requests.committedOffsets().ticker());
 
         ticks.add(requests.cursors().ticker());
 
         ticks.add(always(segments.rollover()::retry));
-
-        ticks.add(always(segments.retention()::tick));
 
         ticks.add(copies.monitor().ticker());
         monitors.add(always(copies.monitor()::monitor));
@@ -108,7 +125,8 @@ public final class Maintenance {
 
         ticks.add(always(requests.appends()::expire));
 
-        ticks.add(always(stalls::tick));
+        slowTicks.add(segments.retention().surveyTicker());
+        slowTicks.add(stalls.ticker());
 
         monitors.add(always(this::checkAll));
     }
@@ -124,7 +142,7 @@ public final class Maintenance {
     /** Starts to follow the metadata; call it when store and metadata are open. */
     public void start() {
         isStarted = true;
-        segments.retention().tick();
+        segments.retention().surveyTicker().tick();
         onChange(ViewChange.whole(metadata.view()));
     }
 
@@ -136,6 +154,21 @@ public final class Maintenance {
         if (!isStarted) {
             return;
         }
+        changing.lock();
+        try {
+            reportedView = change.view();
+            report(change);
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    private void report(ViewChange change) {
+        segments.retention().onChange(change);
+        requests.groups().onChange(change);
+        requests.committedOffsets().onChange(change);
+        requests.handlers().longTakes().onChange();
+
         boolean hasLostTopics = segments.reconciler().onChange(change);
         if (hasLostTopics) {
             requests.cursors().forgetDeleted(change);
@@ -161,16 +194,19 @@ public final class Maintenance {
     /** Starts the timers, each of which runs only while its part has pending work. */
     public void startTimers(Scheduler scheduler, RoutingOptions options) {
         ticks.forEach(ticker -> ticker.start(scheduler, options.leaseSyncMillis()));
+        slowTicks.forEach(ticker -> ticker.start(scheduler, SLOW_TICK_MILLIS));
         monitors.forEach(ticker -> ticker.start(scheduler, options.monitorMillis()));
     }
 
     /** Retries waiting and failed work now, and refuses requests whose time is up. */
     public void tick() {
         ticks.forEach(Ticker::tick);
+        slowTicks.forEach(Ticker::tick);
     }
 
-    /** Runs the slow checks now. */
+    /** Runs the slow checks now, for all topics. */
     public void monitor() {
+        onChange(ViewChange.whole(metadata.view()));
         monitors.forEach(Ticker::tick);
     }
 
@@ -185,7 +221,7 @@ public final class Maintenance {
         if (!isStarted) {
             return;
         }
-        onChange(ViewChange.whole(view));
+        sweep();
         segments.reconciler().dropDeletedNow(view);
         segments.removed().deleteNow(view);
 
@@ -194,6 +230,28 @@ public final class Maintenance {
 
         requests.groups().monitor();
         segments.reconciler().rollOverStopped(view);
+    }
+
+    /**
+     * Reports the next few topics as changed, so that work whose trigger was lost is not stuck
+     * forever. It uses the last reported view, because the parts compare each view with the one
+     * before, and would miss the other changes of a newer one.
+     */
+    private void sweep() {
+        if (!changing.tryLock()) {
+            return;
+        }
+        try {
+            var names = new TreeSet<String>();
+            Iterator<String> next = reportedView.topics().tailMap(sweptUpTo).keySet().iterator();
+            while (next.hasNext() && names.size() < SWEPT_TOPICS_MAX) {
+                names.add(next.next());
+            }
+            sweptUpTo = next.hasNext() ? next.next() : "";
+            report(new ViewChange(reportedView, Optional.of(names)));
+        } finally {
+            changing.unlock();
+        }
     }
 
     /** Ends all long polls, now and later, so that they do not delay a shutdown. */
@@ -205,6 +263,8 @@ public final class Maintenance {
     /** Ends the work that this node does for other replicas. */
     public void stop() {
         ticks.forEach(Ticker::stop);
+        slowTicks.forEach(Ticker::stop);
+        requests.groups().stop();
         monitors.forEach(Ticker::stop);
         copies.replication().stop();
     }

@@ -7,14 +7,22 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The TAKE requests that wait for one group on this node, in their order. One at a time asks the
  * coordinator. The lock guards the queue.
+ *
+ * <p>A line that has got no entry for a whole tick starts a {@link Watch}, and does not ask again
+ * until that ends. A busy line needs none, because its own node notices most new entries.
  */
 final class TakeLine {
 
@@ -25,13 +33,21 @@ final class TakeLine {
     }
 
     /**
+     * A request for the coordinator's signal.
+     *
+     * @param ended completes when there may be an entry, or when the watch has failed or expired
+     * @param isCurrent false once the group has another coordinator
+     */
+    record Watch(CompletionStage<?> ended, BooleanSupplier isCurrent) {}
+
+    /**
      * A request and when it ends.
      *
-     * @param isOver whether its time is up
+     * @param nanosLeft the time until it is over; 0 or less if it is
      * @param ended called when it has its answer
      */
     record Waiting(
-            GroupCommand.Take take, RoutedRequest request, BooleanSupplier isOver, Runnable ended) {
+            GroupCommand.Take take, RoutedRequest request, LongSupplier nanosLeft, Runnable ended) {
 
         /** The request for the coordinator, with the verb that the client used. */
         GroupCommand withoutWaiting() {
@@ -46,7 +62,7 @@ final class TakeLine {
                     reply instanceof Reply.Empty
                             || reply instanceof Reply.Err err
                                     && (err.code().mayRetry() || err.code().mayHaveHappened());
-            if (isNothingYet && !isOver.getAsBoolean() && !request.isAbandoned()) {
+            if (isNothingYet && !isLate()) {
                 return false;
             }
             ended.run();
@@ -55,18 +71,28 @@ final class TakeLine {
         }
 
         boolean isLate() {
-            return isOver.getAsBoolean() || request.isAbandoned();
+            return nanosLeft.getAsLong() <= 0 || request.isAbandoned();
         }
     }
 
+    /** Only a recent answer justifies EMPTY, so a line polls again this long before a time-out. */
+    private static final long LAST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
     private final Coordinator coordinator;
+    private final Runnable requestTick;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private final SerialTask asking = new SerialTask(this::askForFirst);
 
     /** The answer for requests whose time is up before it is their turn. */
     private Reply whenLate = Reply.empty();
 
-    TakeLine(Coordinator coordinator) {
+    /** Whether the coordinator has answered anything but EMPTY since the last tick. */
+    private boolean isBusy = true;
+
+    private volatile @Nullable Watch watch;
+
+    TakeLine(Coordinator coordinator, Runnable requestTick) {
+        this.requestTick = requestTick;
         this.coordinator = coordinator;
     }
 
@@ -83,8 +109,61 @@ final class TakeLine {
         return waiting.isEmpty() && asking.isIdle();
     }
 
+    /**
+     * Ends the requests whose time is up, and asks the coordinator unless a watch makes that
+     * unnecessary.
+     *
+     * @return the nanoseconds until the line needs another tick; 0 or less while it polls
+     */
+    long tick(Supplier<Optional<Watch>> newWatch) {
+        endLate();
+        long nanosLeft = Long.MAX_VALUE;
+        boolean isQuiet;
+        synchronized (this) {
+            for (Waiting one : waiting) {
+                nanosLeft = Math.min(nanosLeft, one.nanosLeft().getAsLong());
+            }
+            isQuiet =
+                    !isBusy
+                            && whenLate instanceof Reply.Empty
+                            && !waiting.isEmpty()
+                            && asking.isIdle();
+            isBusy = false;
+        }
+        Watch running = watch;
+        if (running == null || !running.isCurrent().getAsBoolean()) {
+            running = isQuiet ? newWatch.get().orElse(null) : null;
+            begin(running);
+        }
+        if (running != null && isQuiet && nanosLeft > LAST_POLL_NANOS) {
+            return nanosLeft - LAST_POLL_NANOS;
+        }
+        asking.request();
+        return 0;
+    }
+
+    private void begin(@Nullable Watch started) {
+        watch = started;
+        if (started != null) {
+            started.ended()
+                    .whenComplete(
+                            (signal, failure) -> {
+                                if (started.equals(watch)) {
+                                    watch = null;
+                                    requestTick.run();
+                                    look();
+                                }
+                            });
+        }
+    }
+
     /** Asks for the first request, and for the next ones as long as there are entries. */
     void look() {
+        endLate();
+        asking.request();
+    }
+
+    private void endLate() {
         var late = new ArrayList<Waiting>();
         Reply reply;
         synchronized (this) {
@@ -92,7 +171,6 @@ final class TakeLine {
             reply = whenLate;
         }
         late.forEach(one -> one.isAnswered(reply));
-        asking.request();
     }
 
     private CompletionStage<Void> askForFirst() {
@@ -125,6 +203,10 @@ final class TakeLine {
 
     /** Only a coordinator can say that nothing is there, so EMPTY never replaces an error. */
     private synchronized void note(Reply reply) {
+        if (!(reply instanceof Reply.Empty)) {
+            isBusy = true;
+            requestTick.run();
+        }
         if (!(reply instanceof Reply.Err err)) {
             whenLate = Reply.empty();
         } else if (err.code().mayRetry()) {

@@ -7,6 +7,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.ConcurrencyLimit;
+import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -18,11 +19,9 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -245,12 +244,10 @@ public final class WholeTopicGroups {
     }
 
     private Reply names(List<TopicMetadata> partitions) {
-        Set<Long> ids = partitions.stream().map(TopicMetadata::id).collect(Collectors.toSet());
+        ClusterMetadata view = metadata.view();
         List<String> names =
-                metadata.view().topics().keySet().stream()
-                        .flatMap(name -> GroupTopic.of(name).stream())
-                        .filter(own -> ids.contains(own.topicId()))
-                        .map(GroupTopic::group)
+                partitions.stream()
+                        .flatMap(partition -> Groups.namesIn(view, partition.id()))
                         .distinct()
                         .sorted()
                         .toList();

@@ -38,13 +38,18 @@ public final class StorageVerticle extends VerticleBase {
     }
 
     private void execute(Runnable work) {
+        // A listener on the future would wake the caller's event loop after every task.
         pool.executeBlocking(
-                        () -> {
-                            work.run();
-                            return null;
-                        },
-                        false)
-                .onFailure(OutOfMemory::check);
+                () -> {
+                    try {
+                        work.run();
+                    } catch (RuntimeException | Error thrown) {
+                        OutOfMemory.check(thrown);
+                        throw thrown;
+                    }
+                    return null;
+                },
+                false);
     }
 
     @Override

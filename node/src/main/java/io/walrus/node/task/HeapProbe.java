@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
  * result is ignored.
  *
  * <p>The JVM clears all soft references before it throws an {@link OutOfMemoryError} for the heap,
- * and otherwise keeps those that were used recently. So one thread must poll the probe about every
- * {@link #POLL_MILLIS}.
+ * and otherwise keeps those that were used recently. So one thread must poll the probe at the
+ * intervals that {@link #pauseMillis} returns.
  *
  * <p>The JVM dates each use of a soft reference with the time of the last collection. After a long
  * time without one, the reference therefore looks unused, and two quick collections clear it. The
@@ -19,7 +19,8 @@ import java.util.function.LongSupplier;
  */
 public final class HeapProbe {
 
-    public static final long POLL_MILLIS = 250;
+    private static final long POLL_MILLIS = 250;
+    private static final long QUIET_POLL_MILLIS = 1_000;
 
     private static final double NEARLY_FULL = 0.9;
 
@@ -48,6 +49,13 @@ public final class HeapProbe {
         this.needsFullHeap = needsFullHeap;
         this.nanoTime = nanoTime;
         this.collectedNanos = nanoTime.getAsLong();
+    }
+
+    /** Returns the time until the next poll, which is longer while there are no collections. */
+    public long pauseMillis() {
+        return nanoTime.getAsLong() - collectedNanos > QUIET_NANOS / 5
+                ? QUIET_POLL_MILLIS
+                : POLL_MILLIS;
     }
 
     /** Reports to {@link OutOfMemory} if the heap ran out since the last call. */

@@ -43,6 +43,8 @@ public final class Stalls {
     private final Scheduler scheduler;
     private final Map<Key, Work> unfinished = new ConcurrentHashMap<>();
 
+    private final Ticker ticker = new Ticker(this::tick);
+
     public Stalls(Scheduler scheduler) {
         this.scheduler = scheduler;
     }
@@ -54,15 +56,21 @@ public final class Stalls {
      */
     public Work track(
             Kind kind, String topic, long topicId, int segment, BooleanSupplier isNeeded) {
-        return unfinished.computeIfAbsent(
-                new Key(kind.word(), topic, topicId, segment),
-                key -> new Work(kind, key, isNeeded));
+        Work work =
+                unfinished.computeIfAbsent(
+                        new Key(kind.word(), topic, topicId, segment),
+                        key -> new Work(kind, key, isNeeded));
+        ticker.request();
+        return work;
     }
 
-    /**
-     * Forgets finished work, and logs work that has stalled without failing; call it periodically.
-     */
-    public void tick() {
+    /** Runs while any work is tracked. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    /** Forgets finished work, and logs work that has stalled without failing. */
+    private boolean tick() {
         for (Work work : List.copyOf(unfinished.values())) {
             if (!work.isNeeded.getAsBoolean()) {
                 unfinished.remove(work.key, work);
@@ -77,6 +85,7 @@ public final class Stalls {
                         work.cause);
             }
         }
+        return !unfinished.isEmpty();
     }
 
     /** The stalled work, longest first. */

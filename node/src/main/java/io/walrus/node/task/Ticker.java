@@ -1,5 +1,6 @@
 package io.walrus.node.task;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,9 @@ public final class Ticker {
 
     private record Timer(Scheduler scheduler, long intervalMillis) {}
 
+    /** A later deadline gets an early tick, which keeps the arithmetic from overflowing. */
+    private static final long DELAY_MILLIS_MAX = TimeUnit.DAYS.toMillis(1);
+
     private final BooleanSupplier work;
 
     /** Whether a tick is scheduled, or will be when the ticker starts. */
@@ -23,6 +27,13 @@ public final class Ticker {
 
     /** Null before the start and after the stop. Written under the lock of this ticker. */
     private volatile @Nullable Timer timer;
+
+    /**
+     * Cancels the tick that {@link #requestAfter} has scheduled. Guarded by this, as its time is.
+     */
+    private @Nullable Runnable cancelAlarm;
+
+    private long alarmNanos;
 
     /**
      * @param work returns whether anything is still pending
@@ -52,6 +63,24 @@ public final class Ticker {
         }
     }
 
+    /**
+     * Asks for a tick at a deadline, but no sooner than after one interval. Only the earliest such
+     * request is kept, so the work must repeat the later ones.
+     */
+    public synchronized void requestAfter(long delayMillis) {
+        Timer running = timer;
+        if (running == null) {
+            return;
+        }
+        long millis = Math.min(DELAY_MILLIS_MAX, Math.max(delayMillis, running.intervalMillis()));
+        long dueNanos = running.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        if (cancelAlarm == null || dueNanos - alarmNanos < 0) {
+            cancelAlarm();
+            alarmNanos = dueNanos;
+            cancelAlarm = running.scheduler().scheduleTimeout(millis, this::onAlarm);
+        }
+    }
+
     /** Runs the work on the calling thread, whether or not it was requested. */
     public void tick() {
         boolean isPending = true;
@@ -67,6 +96,21 @@ public final class Ticker {
     /** Discards the scheduled tick and all later requests. */
     public synchronized void stop() {
         timer = null;
+        cancelAlarm();
+    }
+
+    private synchronized void cancelAlarm() {
+        if (cancelAlarm != null) {
+            cancelAlarm.run();
+            cancelAlarm = null;
+        }
+    }
+
+    private void onAlarm() {
+        cancelAlarm();
+        if (timer != null && !isRequested.get()) {
+            tick();
+        }
     }
 
     private synchronized void schedule() {

@@ -112,12 +112,15 @@ class GroupClockTest {
     @Test
     void stateIsWrittenAgainOnlyIfTheClockStaysDifferent() {
         group.wallOffsetMillis += YEAR;
+        group.groups.monitor();
         group.pass(MINUTE / 2);
         group.wallOffsetMillis -= YEAR;
         group.pass(2 * MINUTE);
         assertThat(group.rollOvers).isZero();
 
+        group.groups.monitor();
         group.wallOffsetMillis += YEAR;
+        group.groups.monitor();
         group.pass(2 * MINUTE);
 
         assertThat(group.rollOvers).isPositive();

@@ -3,6 +3,7 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.KeyedEntry;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
@@ -13,6 +14,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TrimPoint;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
@@ -71,6 +73,9 @@ final class OneGroup implements Groups.Node {
     /** The size of each append of records. */
     final List<Integer> recordAppendBytes = new ArrayList<>();
 
+    /** The WAIT requests of the coordinator, whose replies the test gives. */
+    final Map<Command, CompletableFuture<Reply>> waits = new HashMap<>();
+
     String slowTopic = "";
     boolean hasLease = true;
     boolean isDiskFull;
@@ -119,9 +124,13 @@ final class OneGroup implements Groups.Node {
     }
 
     void apply(MetadataCommand command) {
+        ClusterMetadata before = metadata.view();
         var outcome = metadata.apply(command);
         if (!outcome.isApplied()) {
             throw new AssertionError(outcome);
+        }
+        if (groups != null) {
+            groups.onChange(ViewChange.of(before, command, metadata.view()));
         }
     }
 
@@ -269,18 +278,14 @@ final class OneGroup implements Groups.Node {
         ask(new GroupCommand.GiveBack("t", "g", delayMillis, receipts));
     }
 
-    /** Lets time pass, with a tick every 100 ms as on a node. */
+    /** Lets time pass, and runs the timers that become due. */
     void pass(long millis) {
-        for (long left = millis; left > 0; left -= 100) {
-            scheduler.advance(Math.min(left, 100));
-            groups.tick();
-        }
+        scheduler.advance(millis);
     }
 
     /** Lets the hold of all taken entries expire. */
     void expire() {
         scheduler.advance(HOLD_MILLIS);
-        groups.tick();
     }
 
     long redrive() {
@@ -332,6 +337,11 @@ final class OneGroup implements Groups.Node {
 
     @Override
     public CompletionStage<Reply> ask(Command.OnTopic request) {
+        if (request.waitMillis() > 0) {
+            var reply = new CompletableFuture<Reply>();
+            waits.put(request, reply);
+            return reply;
+        }
         throw new AssertionError("a topic with one partition has no other one to ask");
     }
 

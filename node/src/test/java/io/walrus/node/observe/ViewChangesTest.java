@@ -58,6 +58,7 @@ class ViewChangesTest {
         ViewChanges.between(
                 before,
                 after,
+                ChangedTopics.compare(before, after),
                 (kind, topic, segments, what) ->
                         told.add(kind + " " + topic + " " + segments + ": " + what));
         return told;

@@ -186,4 +186,24 @@ final class RetentionPlanTest {
         assertThat(plan(new RetentionRule(0, 100 << 20, 0, false)).removesAny()).isFalse();
         assertThat(plan(new RetentionRule(NOW, 0, 0, false)).removesAny()).isFalse();
     }
+
+    @Test
+    void topicNeedsNoCheckBeforeItsNextDeadline() {
+        assertThat(nextCheck(new RetentionRule(400_000, 0, 0, false))).isEqualTo(141_000);
+        assertThat(nextCheck(new RetentionRule(0, 0, 1_000, true))).isEqualTo(Long.MAX_VALUE);
+        sizes.put(5, SegmentSize.EMPTY);
+        assertThat(nextCheck(new RetentionRule(400_000, 0, 0, false))).isEqualTo(410_000);
+    }
+
+    @Test
+    void topicIsCheckedAgainWhileItDependsOnReadersOrOnAnUnknownSize() {
+        assertThat(nextCheck(UNREAD)).isZero();
+        assertThat(nextCheck(new RetentionRule(22_000, 0, 0, true))).isZero();
+        sizes.remove(1);
+        assertThat(nextCheck(new RetentionRule(400_000, 0, 0, false))).isZero();
+    }
+
+    private long nextCheck(RetentionRule rule) {
+        return RetentionPlan.nextCheckMillis(facts(rule, NOW, at(1, 0)));
+    }
 }

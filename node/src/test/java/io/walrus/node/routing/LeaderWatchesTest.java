@@ -89,7 +89,7 @@ class LeaderWatchesTest {
         open.get(1).complete(true);
         watches.watch(2, "t0", 1, 0);
 
-        assertThat(woken).containsExactly("t1");
+        assertThat(woken).containsExactly("t0", "t1");
         assertThat(open).hasSize(LeaderWatches.WATCHES_MAX + 1);
     }
 }

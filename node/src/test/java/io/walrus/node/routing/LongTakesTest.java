@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
@@ -10,6 +11,9 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -29,12 +33,12 @@ class LongTakesTest {
         for (int i = 0; i < 100; i++) {
             take("group" + i, 10);
         }
-        takes.lookAgain();
+        takes.ticker().tick();
         assertThat(takes.groups()).isEqualTo(100);
         assertThat(replies).isEmpty();
 
         nowNanos = 10_000_000;
-        takes.lookAgain();
+        takes.ticker().tick();
 
         assertThat(replies).hasSize(100).containsOnly(Reply.empty());
         assertThat(takes.groups()).isZero();
@@ -74,10 +78,10 @@ class LongTakesTest {
         take("billing", 10);
         take("billing", 10);
         answer = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
-        takes.lookAgain();
+        takes.ticker().tick();
 
         nowNanos = 10_000_000;
-        takes.lookAgain();
+        takes.ticker().tick();
 
         assertThat(replies).containsExactly(answer, answer);
     }
@@ -103,6 +107,48 @@ class LongTakesTest {
         takes.lookAgain("orders");
 
         assertThat(replies).containsExactly(deleted, ENTRIES);
+    }
+
+    @Test
+    void idleWorkerAsksOnlyWhenItsWatchEnds() {
+        var scheduler = new ManualScheduler();
+        var questions = new AtomicInteger();
+        var signal = new CompletableFuture<Void>();
+        takes =
+                new LongTakes(
+                        (take, request, reply) -> {
+                            questions.incrementAndGet();
+                            reply.accept(answer);
+                        },
+                        scheduler::nanoTime);
+        takes.watchWith((topic, group) -> Optional.of(new TakeLine.Watch(signal, () -> true)));
+        takes.ticker().start(scheduler, 100);
+        take("billing", 60_000);
+
+        scheduler.advance(50_000);
+        assertThat(questions).hasValue(2);
+
+        answer = ENTRIES;
+        signal.complete(null);
+        assertThat(replies).containsExactly(ENTRIES);
+        scheduler.advance(2_000);
+        assertThat(scheduler.isIdle()).isTrue();
+    }
+
+    @Test
+    void watchedWorkerAsksAgainBeforeItsTimeIsUp() {
+        var scheduler = new ManualScheduler();
+        takes = new LongTakes((take, request, reply) -> reply.accept(answer), scheduler::nanoTime);
+        var silent = new TakeLine.Watch(new CompletableFuture<>(), () -> true);
+        takes.watchWith((topic, group) -> Optional.of(silent));
+        takes.ticker().start(scheduler, 100);
+        take("billing", 5_500);
+        scheduler.advance(1_000);
+
+        answer = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
+        scheduler.advance(4_600);
+
+        assertThat(replies).containsExactly(answer);
     }
 
     private void take(String group, int waitMillis) {

@@ -1,0 +1,70 @@
+package io.walrus.node.observe;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.ViewChange;
+import java.util.Collection;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the names of changed topics for one reader that compares successive views, so that it
+ * need not visit every topic. Thread-safe.
+ */
+final class ChangedTopics {
+
+    private static final int NAMES_MAX = 10_000;
+
+    private Set<String> names = new TreeSet<>();
+    private boolean isComplete;
+    private @Nullable ClusterMetadata reported;
+
+    synchronized void onChange(ViewChange change) {
+        reported = change.view();
+        isComplete &=
+                change.topics().filter(some -> names.size() + some.size() <= NAMES_MAX).isPresent();
+        if (isComplete) {
+            change.topics().ifPresent(names::addAll);
+        }
+    }
+
+    /**
+     * Returns the names of all topics that may differ between the reader's last view and its next
+     * one. Changes are reported a moment after they are visible; until then, all topics are
+     * compared.
+     */
+    Collection<String> between(ClusterMetadata before, ClusterMetadata after) {
+        if (before.topics() == after.topics()) {
+            return Set.of();
+        }
+        Collection<String> known = take(after);
+        return known != null ? known : compare(before, after);
+    }
+
+    private synchronized @Nullable Set<String> take(ClusterMetadata after) {
+        if (reported == null || reported.version() > after.version()) {
+            return null;
+        }
+        Set<String> taken = isComplete && reported.topics() == after.topics() ? names : null;
+        names = new TreeSet<>();
+        isComplete = true;
+        return taken;
+    }
+
+    /** Views share the values of unchanged topics. */
+    @SuppressWarnings("ReferenceEquality")
+    static Set<String> compare(ClusterMetadata before, ClusterMetadata after) {
+        var differing = new TreeSet<String>();
+        after.topics()
+                .forEach(
+                        (name, topic) -> {
+                            if (before.topics().get(name) != topic) {
+                                differing.add(name);
+                            }
+                        });
+        before.topics().keySet().stream()
+                .filter(name -> !after.topics().containsKey(name))
+                .forEach(differing::add);
+        return differing;
+    }
+}
