@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -96,6 +97,27 @@ final class WriteBuffersTest {
             assertThat(tailFiles(log)).isEmpty();
             assertThat(log.read(TOPIC)).hasSize(appended).endsWith(last);
         }
+        log.wal.close();
+    }
+
+    /** Few appends wait for a flush, and a kill loses none of them. */
+    @Test
+    void shortEntriesGetALargeBufferAndATailFileOfThatSize() {
+        var log = new LogOnDisk(FsyncPolicy.none(), Backend.MAPPED, 4 << 20);
+        List<ByteBuffer> entry = List.of(ByteBuffer.allocate(100));
+        int total = 20_000;
+        int measured = 6_000;
+        int waits = 0;
+        for (int n = 0; n < total; n++) {
+            if (n == 0 || log.wal.tryAppendBatchAsync(TOPIC, entry, Instant.EPOCH).isEmpty()) {
+                log.wal.appendBatch(TOPIC, entry);
+                waits += n >= total - measured ? 1 : 0;
+            }
+        }
+        assertThat(waits).isLessThan(measured / 500);
+        log.killAndOpen();
+        assertThat(log.wal.recovery().cuts()).isEmpty();
+        assertThat(log.read(TOPIC)).hasSize(total);
         log.wal.close();
     }
 

@@ -15,7 +15,7 @@ public interface BufferCopy {
     BufferCopy JOURNAL =
             new BufferCopy() {
                 @Override
-                public boolean begin(int position, long firstOffset) {
+                public boolean begin(int position, long firstOffset, int bufferBytes) {
                     return true;
                 }
 
@@ -36,7 +36,7 @@ public interface BufferCopy {
      *
      * @return false if there can be no copy now: then there can be no tail
      */
-    boolean begin(int position, long firstOffset);
+    boolean begin(int position, long firstOffset, int bufferBytes);
 
     /** A frame and its padding were added to the buffer. */
     void add(ByteBuffer tail, int index, int length);

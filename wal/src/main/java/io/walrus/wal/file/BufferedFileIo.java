@@ -27,12 +27,18 @@ public final class BufferedFileIo implements FileIo {
     static final int BUFFERS_MAX = 2;
 
     /**
-     * For a few busy files under a journal. The append that finds the buffer full waits until it is
-     * written, and with smaller buffers that shows in the 99th percentile.
+     * For a few busy files. The append that finds the buffer full waits until it is written, and
+     * with smaller buffers that shows in the 99th percentile.
      */
     private static final int ENLARGED_BYTES = 256 << 10;
 
     private static final int ENLARGED_FROM_FILE_BYTES = 1 << 20;
+
+    /**
+     * A tail file doubles the processor cache that a buffer takes. So without a journal, a buffer
+     * is enlarged only for frames so short that hundreds of them share the wait.
+     */
+    private static final int SHORT_FRAME_BYTES_MAX = 256;
 
     private final FileHandle handle;
     private final UnbufferedFileIo file;
@@ -69,7 +75,7 @@ public final class BufferedFileIo implements FileIo {
         int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
         // A power of two, so that other files can reuse the buffers.
         this.usualBytes = Integer.highestOneBit(Math.min(USUAL_BYTES_MAX, part));
-        this.mayEnlarge = copy == BufferCopy.JOURNAL && sizeBytes >= ENLARGED_FROM_FILE_BYTES;
+        this.mayEnlarge = sizeBytes >= ENLARGED_FROM_FILE_BYTES;
     }
 
     @Override
@@ -81,12 +87,22 @@ public final class BufferedFileIo implements FileIo {
                 flushBuffer();
                 retire(current);
             }
-            boolean isKept = length <= usualBytes && copy.begin(position, ends.nextOffset());
+            if (buffers == 0) {
+                bufferBytes = isEnlargedFor(length) ? ENLARGED_BYTES : usualBytes;
+            }
+            boolean isKept =
+                    length <= usualBytes && copy.begin(position, ends.nextOffset(), bufferBytes);
             ByteBuffer next = isKept ? nextBuffer(ends.visibleEnd()) : null;
             buffer = next == null ? null : new WriteBuffer(next, position);
             // A reader that copies the old bytes must see that the buffer has changed.
             VarHandle.fullFence();
         }
+    }
+
+    private boolean isEnlargedFor(int frameBytes) {
+        return mayEnlarge
+                && (copy == BufferCopy.JOURNAL || frameBytes <= SHORT_FRAME_BYTES_MAX)
+                && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
     }
 
     @Override
@@ -105,10 +121,7 @@ public final class BufferedFileIo implements FileIo {
         if (oldest != null && oldest.upTo() <= visibleEnd) {
             return retired.remove().bytes();
         }
-        if (buffers == 0) {
-            boolean isEnlarged = mayEnlarge && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
-            bufferBytes = isEnlarged ? ENLARGED_BYTES : usualBytes;
-        }
+
         ByteBuffer acquired =
                 buffers == memory.buffersPerFileMax() ? null : memory.acquire(bufferBytes);
         if (acquired != null) {

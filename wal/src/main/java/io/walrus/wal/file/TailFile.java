@@ -22,6 +22,11 @@ final class TailFile {
         view = bytes.duplicate();
     }
 
+    /** The size of the largest buffer that it can hold. */
+    int bufferBytesMax() {
+        return bytes.capacity() - TailHeader.BYTES;
+    }
+
     /** Assigns the tail file to a stream file; false if that has no header. */
     boolean isFor(ByteBuffer file) {
         return TailHeader.writeFile(bytes, file);

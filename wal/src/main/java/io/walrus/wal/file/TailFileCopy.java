@@ -19,9 +19,12 @@ final class TailFileCopy implements BufferCopy {
     }
 
     @Override
-    public boolean begin(int position, long firstOffset) {
+    public boolean begin(int position, long firstOffset, int bufferBytes) {
+        if (slot != null && slot.bufferBytesMax() < bufferBytes) {
+            end(true);
+        }
         if (slot == null && !refused) {
-            slot = slotOrNull();
+            slot = slotOrNull(bufferBytes);
             refused = slot == null;
         }
         if (slot != null) {
@@ -31,10 +34,10 @@ final class TailFileCopy implements BufferCopy {
     }
 
     /** Without a tail file frames go through the mapping, which reports the error itself. */
-    private TailFile slotOrNull() {
+    private TailFile slotOrNull(int bufferBytes) {
         try {
             ByteBuffer header = file.header();
-            TailFile taken = slots.acquire();
+            TailFile taken = slots.acquire(bufferBytes);
             if (taken != null && !taken.isFor(header)) {
                 slots.release(taken);
                 return null;

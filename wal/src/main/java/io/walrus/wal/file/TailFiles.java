@@ -19,12 +19,12 @@ import java.util.List;
 public final class TailFiles {
 
     private static final int SLOTS_MAX = 1024;
-    private static final int SLOT_BYTES = TailHeader.BYTES + BufferedFileIo.USUAL_BYTES_MAX;
 
     private final Disk disk;
     private final Path dir;
     private final Deque<TailFile> free = new ArrayDeque<>();
     private final List<Path> made = new ArrayList<>();
+    private long bytesOnDisk;
 
     public TailFiles(Disk disk, Path log) {
         this.disk = disk;
@@ -32,24 +32,31 @@ public final class TailFiles {
     }
 
     /**
-     * A free tail file; null if the limit is reached.
+     * A free tail file for a buffer of that size; null if the limit is reached.
      *
      * @throws IOException if the disk refuses another one; nothing is left of it
      */
-    synchronized TailFile acquire() throws IOException {
-        TailFile given = free.poll();
-        return given != null || made.size() == SLOTS_MAX ? given : make();
+    synchronized TailFile acquire(int bufferBytes) throws IOException {
+        int wanted = Math.max(bufferBytes, BufferedFileIo.USUAL_BYTES_MAX);
+        for (TailFile slot : free) {
+            if (slot.bufferBytesMax() == wanted) {
+                free.remove(slot);
+                return slot;
+            }
+        }
+        return made.size() == SLOTS_MAX ? null : make(TailHeader.BYTES + wanted);
     }
 
-    private TailFile make() throws IOException {
+    private TailFile make(int fileBytes) throws IOException {
         if (!disk.exists(dir)) {
             disk.createDirectory(dir);
         }
         Path path = dir.resolve(HexFormat.of().toHexDigits((short) made.size()) + ".tail");
         try (DiskFile file = disk.create(path)) {
-            FileFactory.fill(file, 0, SLOT_BYTES);
-            var slot = new TailFile(file.map(SLOT_BYTES));
+            FileFactory.fill(file, 0, fileBytes);
+            var slot = new TailFile(file.map(fileBytes));
             made.add(path);
+            bytesOnDisk += fileBytes;
             return slot;
         } catch (IOException refused) {
             removeRefused(path, refused);
@@ -78,10 +85,11 @@ public final class TailFiles {
             disk.delete(path);
         }
         made.clear();
+        bytesOnDisk = 0;
     }
 
     synchronized long bytesOnDisk() {
-        return (long) made.size() * SLOT_BYTES;
+        return bytesOnDisk;
     }
 
     /** Unmaps the tail files. Call this after all stream files are closed. */
