@@ -121,6 +121,15 @@ public final class SharedCursors implements Rollover.Cursors {
         return !frozen.isEmpty();
     }
 
+    /**
+     * Moves the topic's recovery to the front of the queue, if its readers have to wait for one.
+     */
+    public void hurryRecovery(TopicMetadata topic) {
+        if (TopicEntries.firstUncounted(topic).isPresent()) {
+            replicas.hurry(topic.name());
+        }
+    }
+
     public TopicEntries entries(StoredTopic topic) {
         return entries(topic, false);
     }

@@ -86,7 +86,13 @@ final class SharedCursorHandlers {
     }
 
     private void ask(TopicMetadata topic, RoutedRequest request, SharedCursor.Read ask) {
-        forwarder.toLeader(request, topic, () -> cursors.of(StoredTopic.of(topic)).read(ask));
+        forwarder.toLeader(
+                request,
+                topic,
+                () -> {
+                    cursors.hurryRecovery(topic);
+                    cursors.of(StoredTopic.of(topic)).read(ask);
+                });
     }
 
     /** Replies with the records and the place after them. */
