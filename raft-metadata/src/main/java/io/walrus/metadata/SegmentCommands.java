@@ -85,7 +85,8 @@ final class SegmentCommands {
         }
         TopicMetadata sealed =
                 replaced(topic, segment.sealed(command.count(), holders), topic.cursor());
-        TopicMetadata next = opened(state, sealed, command.next());
+        boolean isBusy = isOrdinaryRollover(state, segment, command);
+        TopicMetadata next = opened(state, sealed, command.next(), isBusy);
         if (!Cursors.exists(next, command.cursor())) {
             return Commands.refused(
                     state,
@@ -94,6 +95,17 @@ final class SegmentCommands {
                     command.cursor());
         }
         return Commands.changed(state.withTopic(Cursors.moved(next, command.cursor())));
+    }
+
+    /** Whether writes are likely to have caused the rollover, rather than a change of the nodes. */
+    private static boolean isOrdinaryRollover(
+            ClusterMetadata state, SegmentMetadata segment, RollOver command) {
+        return command.count() > 0
+                && !state.isDraining(segment.leaderNode())
+                && state.node(segment.leaderNode())
+                        .filter(node -> node.boot() == segment.leaderBoot())
+                        .isPresent()
+                && command.next().replicas().size() == segment.replicas().size();
     }
 
     static Transition beginSeal(ClusterMetadata state, BeginSeal command) {
@@ -130,7 +142,7 @@ final class SegmentCommands {
         return Commands.changed(
                 state.withTopic(
                         command.next()
-                                .map(placement -> opened(state, sealing, placement))
+                                .map(placement -> opened(state, sealing, placement, false))
                                 .orElse(sealing)));
     }
 
@@ -216,7 +228,7 @@ final class SegmentCommands {
             }
         }
         TopicMetadata next =
-                opensNext ? opened(state, sealed, command.next().orElseThrow()) : sealed;
+                opensNext ? opened(state, sealed, command.next().orElseThrow(), false) : sealed;
         if (!Cursors.exists(next, command.cursor())) {
             return Commands.refused(
                     state,
@@ -420,11 +432,15 @@ final class SegmentCommands {
                                 .toList());
     }
 
+    /** A busy topic gets a used segment, so that its next append needs no {@link UseSegment}. */
     private static TopicMetadata opened(
-            ClusterMetadata state, TopicMetadata topic, Placement placement) {
+            ClusterMetadata state, TopicMetadata topic, Placement placement, boolean isBusy) {
+        boolean isUnused = !isBusy && state.featureLevel() >= FeatureLevel.BATCHES;
         SegmentMetadata last = topic.lastSegment();
         List<SegmentMetadata> segments = new ArrayList<>(topic.segments());
-        segments.add(open(state, last.number() + 1, last.endOffset(), last.epoch() + 1, placement));
+        segments.add(
+                open(state, last.number() + 1, last.endOffset(), last.epoch() + 1, placement)
+                        .withUnused(isUnused));
         return topic.withSegments(segments);
     }
 
