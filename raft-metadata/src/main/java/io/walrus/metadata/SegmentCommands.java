@@ -435,7 +435,10 @@ final class SegmentCommands {
     /** A busy topic gets a used segment, so that its next append needs no {@link UseSegment}. */
     private static TopicMetadata opened(
             ClusterMetadata state, TopicMetadata topic, Placement placement, boolean isBusy) {
-        boolean isUnused = !isBusy && state.featureLevel() >= FeatureLevel.BATCHES;
+        // A coordinator of groups is bound to the number of its segment, which therefore never
+        // moves.
+        boolean isUnused =
+                !isBusy && !topic.isInternal() && state.featureLevel() >= FeatureLevel.BATCHES;
         SegmentMetadata last = topic.lastSegment();
         List<SegmentMetadata> segments = new ArrayList<>(topic.segments());
         segments.add(

@@ -42,6 +42,11 @@ final class AppendQueue {
     interface Routing {
         Route route();
 
+        /**
+         * Has the segment's writer opened, and the queue flushed after that. Called without a lock.
+         */
+        default void open(StoredSegment segment) {}
+
         /** Whether the append may be sent along a route that is open. Must not block. */
         default Admission admit(AppendRequest request, Route route) {
             return Admission.GRANTED;
@@ -118,6 +123,10 @@ final class AppendQueue {
         return closed;
     }
 
+    synchronized boolean hasWaiting() {
+        return !waiting.isEmpty();
+    }
+
     private void keep(PendingAppend append) {
         waiting.put(append.number(), append);
         somethingWaits.run();
@@ -127,6 +136,9 @@ final class AppendQueue {
     void flush() {
         var then = new ArrayList<Runnable>();
         synchronized (this) {
+            if (waiting.isEmpty()) {
+                return;
+            }
             List<PendingAppend> again = new ArrayList<>(waiting.values());
             waiting.clear();
             for (PendingAppend append : again) {
@@ -174,7 +186,10 @@ final class AppendQueue {
         if (!isOpen(append.request(), now)
                 || inFlight > 0 && (hasRefused || !now.equals(currentRoute))) {
             keep(append);
-            return NOTHING;
+            return now instanceof Route.Opening opening
+                            && append.request().segment() <= now.segmentNumber()
+                    ? () -> routing.open(opening.segment())
+                    : NOTHING;
         }
         Admission admission = routing.admit(append.request(), now);
         if (admission instanceof Admission.Refused refused) {

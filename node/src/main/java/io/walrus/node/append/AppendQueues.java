@@ -1,13 +1,11 @@
 package io.walrus.node.append;
 
 import io.walrus.node.storage.AppendRequest;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * The queues of all topics that were written through this node, until the topic is deleted.
@@ -22,9 +20,15 @@ final class AppendQueues {
     private final Map<String, AppendQueue> byTopic = new ConcurrentHashMap<>();
 
     /** Topics with waiting appends, which are few among many. */
-    private final Set<String> waiting = ConcurrentHashMap.newKeySet();
+    private final WaitingTopics waiting = new WaitingTopics();
 
-    AppendQueues(Function<String, AppendQueue.Routing> routing, LongSupplier clockNanos) {
+    private final Runnable somethingWaits;
+
+    AppendQueues(
+            Function<String, AppendQueue.Routing> routing,
+            LongSupplier clockNanos,
+            Runnable somethingWaits) {
+        this.somethingWaits = somethingWaits;
         this.routing = routing;
         this.clockNanos = clockNanos;
     }
@@ -40,7 +44,14 @@ final class AppendQueues {
     private AppendQueue queue(String topic) {
         return byTopic.computeIfAbsent(
                 topic,
-                name -> new AppendQueue(routing.apply(name), clockNanos, () -> waiting.add(name)));
+                name ->
+                        new AppendQueue(
+                                routing.apply(name),
+                                clockNanos,
+                                () -> {
+                                    waiting.add(name);
+                                    somethingWaits.run();
+                                }));
     }
 
     void flush(String topic) {
@@ -52,28 +63,39 @@ final class AppendQueues {
 
     /** A queue whose appends still wait adds itself again. */
     void flush() {
-        for (String topic : List.copyOf(waiting)) {
-            waiting.remove(topic);
-            flush(topic);
-        }
+        waiting.takeAll().forEach(this::flush);
     }
 
-    void expire() {
-        for (String topic : waiting) {
+    /** Retries and expires the appends of the next topics; returns whether any may still wait. */
+    boolean tick() {
+        for (String topic : waiting.takeNext()) {
             AppendQueue queue = byTopic.get(topic);
             if (queue != null) {
+                queue.flush();
                 queue.expire();
             }
         }
+        return !waiting.isEmpty();
     }
 
-    /** Removes the queues of topics that do not exist, except those that are still in use. */
-    void forgetUnless(Predicate<String> exists) {
-        byTopic.forEach(
-                (topic, queue) -> {
-                    if (!exists.test(topic) && queue.close()) {
-                        byTopic.remove(topic, queue);
-                    }
-                });
+    boolean hasWaiting(String topic) {
+        AppendQueue queue = byTopic.get(topic);
+        return queue != null && queue.hasWaiting();
+    }
+
+    Set<String> topics() {
+        return byTopic.keySet();
+    }
+
+    /** Removes the queue of a deleted topic; returns false if it is still in use. */
+    boolean forget(String topic) {
+        AppendQueue queue = byTopic.get(topic);
+        if (queue != null && !queue.close()) {
+            return false;
+        }
+        if (queue != null) {
+            byTopic.remove(topic, queue);
+        }
+        return true;
     }
 }

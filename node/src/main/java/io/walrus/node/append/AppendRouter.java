@@ -1,12 +1,12 @@
 package io.walrus.node.append;
 
 import io.vertx.core.Future;
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.ForwardedAppend;
 import io.walrus.node.peer.PeerLinks;
@@ -17,10 +17,13 @@ import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -42,6 +45,10 @@ public final class AppendRouter {
     private final AppendQueues fromNodes;
     private final AppendQueues forOneSegment;
     private final List<AppendQueues> all;
+    private final Ticker ticker = new Ticker(this::tick);
+
+    /** Deleted topics whose queues were still in use. */
+    private final Set<String> deleted = ConcurrentHashMap.newKeySet();
 
     public AppendRouter(
             LeaseHolder self,
@@ -56,10 +63,19 @@ public final class AppendRouter {
         this.level = new RecordsLevel(metadata, clockNanos, this::flush);
         this.handovers =
                 new ProducerHandovers(
-                        self.nodeId(), metadata, store, peers, level, clockNanos, this::flush);
-        this.fromClients = new AppendQueues(TopicRouting::new, clockNanos);
-        this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos);
-        this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos);
+                        self.nodeId(),
+                        metadata,
+                        store,
+                        peers,
+                        level,
+                        clockNanos,
+                        topic -> {
+                            ticker.request();
+                            flush(topic);
+                        });
+        this.fromClients = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
+        this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
+        this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
         this.all = List.of(fromNodes, fromClients, forOneSegment);
     }
 
@@ -111,16 +127,51 @@ public final class AppendRouter {
         all.forEach(queues -> queues.flush(topic));
     }
 
-    /** Refuses what has waited past its deadline, and retries failed work. Called periodically. */
-    public void expire() {
-        all.forEach(AppendQueues::expire);
-        handovers.retryUnread();
+    /** Retries the appends of the changed topics, and forgets the queues of deleted ones. */
+    public void onChange(ViewChange change) {
+        if (change.topics().isPresent()) {
+            for (String topic : change.topics().get()) {
+                flush(topic);
+                forgetIfOver(topic);
+            }
+        } else {
+            flush();
+            all.forEach(queues -> queues.topics().forEach(this::forgetIfOver));
+        }
     }
 
-    /** Removes the queues of topics that are gone. */
-    public void forgetDeleted(ClusterMetadata view) {
-        all.forEach(queues -> queues.forgetUnless(topic -> view.topic(topic).isPresent()));
-        handovers.forgetClosed();
+    private void forgetIfOver(String topic) {
+        handovers.forgetIfClosed(topic);
+        if (metadata.view().topic(topic).isEmpty()) {
+            for (AppendQueues queues : all) {
+                if (!queues.forget(topic)) {
+                    deleted.add(topic);
+                    ticker.request();
+                }
+            }
+        }
+    }
+
+    /** Whether appends are waiting for the topic's leader or writer. */
+    public boolean isAwaited(String topic) {
+        return all.stream().anyMatch(queues -> queues.hasWaiting(topic));
+    }
+
+    /** Retries waiting appends and failed work, and refuses what has waited past its deadline. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    private boolean tick() {
+        boolean isPending = handovers.retryUnread();
+        for (AppendQueues queues : all) {
+            isPending |= queues.tick();
+        }
+        for (String topic : List.copyOf(deleted)) {
+            deleted.remove(topic);
+            forgetIfOver(topic);
+        }
+        return isPending;
     }
 
     /** The route of one topic, by the metadata that this node sees now. */
@@ -148,6 +199,18 @@ public final class AppendRouter {
             return store.isWritable(segment)
                     ? new Route.Local(segment, last.epoch())
                     : new Route.Opening(segment);
+        }
+
+        /** After a failure, the next tick or change of the topic tries again. */
+        @Override
+        public void open(StoredSegment segment) {
+            store.ensureWritable(segment)
+                    .thenRun(
+                            () -> {
+                                if (store.isWritable(segment)) {
+                                    flush(topic);
+                                }
+                            });
         }
 
         @Override

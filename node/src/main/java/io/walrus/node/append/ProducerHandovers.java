@@ -107,10 +107,10 @@ final class ProducerHandovers implements ProducerHandover.Node {
         return started;
     }
 
-    /** Tries again to read the segments that could not be read. Called periodically. */
-    void retryUnread() {
+    /** Tries again to read the segments that could not be read. Returns whether any remain. */
+    boolean retryUnread() {
         if (incomplete.isEmpty() || nowNanos() - retriedNanos < RETRY_NANOS) {
-            return;
+            return !incomplete.isEmpty();
         }
         retriedNanos = nowNanos();
         for (String topic : List.copyOf(incomplete)) {
@@ -121,11 +121,14 @@ final class ProducerHandovers implements ProducerHandover.Node {
                 handover.proceed();
             }
         }
+        return !incomplete.isEmpty();
     }
 
-    /** Forgets the handovers of segments that are no longer open. */
-    void forgetClosed() {
-        byTopic.values().removeIf(handover -> handover.topicIn(metadata.view()).isEmpty());
+    /** Forgets the topic's handover if its segment is no longer open. */
+    void forgetIfClosed(String topic) {
+        byTopic.computeIfPresent(
+                topic,
+                (name, handover) -> handover.topicIn(metadata.view()).isEmpty() ? null : handover);
     }
 
     @Override

@@ -33,7 +33,7 @@ sealed interface Route {
     /** Another node leads it. */
     record Remote(StoredSegment segment, int node) implements ToSegment {}
 
-    /** This node leads it, and its writer is being opened. */
+    /** This node leads it, but has no writer for it yet. */
     record Opening(StoredSegment segment) implements ToSegment {}
 
     /** It is being sealed; appends wait for the next segment. */

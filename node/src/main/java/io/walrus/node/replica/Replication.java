@@ -258,6 +258,14 @@ public final class Replication implements Replicas {
      * else would have the place, and what is handed out would be handed out again.
      */
     public CompletionStage<Void> moveCursor(StoredTopic topic, int segment, CursorPosition place) {
+        return store.wasOpened(topic.segment(segment))
+                ? moveCursorNow(topic, segment, place)
+                : store.ensureWritable(topic.segment(segment))
+                        .thenCompose(open -> moveCursorNow(topic, segment, place));
+    }
+
+    private CompletionStage<Void> moveCursorNow(
+            StoredTopic topic, int segment, CursorPosition place) {
         ReplicaSet others = open.get(topic.segment(segment));
         if (others != null) {
             CompletionStage<Void> storedHere =

@@ -56,7 +56,7 @@ public final class UnreplicatedSegments {
         return ticker;
     }
 
-    /** Starts the next few rollovers. A segment waits until its writer is open. */
+    /** Starts the next few rollovers. */
     private boolean proceed() {
         for (String topic : due) {
             if (rolling.get() >= ROLLOVERS_MAX) {
@@ -65,7 +65,7 @@ public final class UnreplicatedSegments {
             Optional<StoredSegment> segment = ledHere(metadata.view(), topic);
             if (segment.isEmpty()) {
                 due.remove(topic);
-            } else if (store.isWritable(segment.get()) && due.remove(topic)) {
+            } else if (due.remove(topic)) {
                 rolling.incrementAndGet();
                 rollover.start(segment.get())
                         .whenComplete((done, failure) -> rolling.decrementAndGet());

@@ -23,6 +23,7 @@ import io.walrus.node.retention.TopicSizes;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
+import io.walrus.node.segment.SegmentOpener;
 import io.walrus.node.segment.SegmentReconciler;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
@@ -173,17 +174,26 @@ public final class DataPlane {
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
+        var reconciler = new SegmentReconciler(self, store, rollover, replication, clockNanos);
+        store.onDemand(
+                new SegmentOpener(
+                        self,
+                        metadata,
+                        store,
+                        rollover,
+                        replication,
+                        reconciler,
+                        topic -> appends.isAwaited(topic) || handlers.waiting().isAwaited(topic)));
         this.maintenance =
                 new Maintenance(
                         metadata,
                         peers,
                         stalls,
                         new Maintenance.Segments(
-                                new SegmentReconciler(
-                                        self, store, rollover, replication, appends::flush, stalls),
+                                reconciler,
                                 rollover,
                                 transfer,
-                                new RemovedSegments(store, replication),
+                                new RemovedSegments(store, replication, clockNanos),
                                 retention),
                         new Maintenance.Copies(
                                 replication,

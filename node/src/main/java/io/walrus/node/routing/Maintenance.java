@@ -110,20 +110,21 @@ public final class Maintenance {
 
         ticks.add(requests.cursors().ticker());
 
-        ticks.add(always(segments.rollover()::retry));
+        ticks.add(segments.rollover().ticker());
 
         ticks.add(copies.monitor().ticker());
         monitors.add(always(copies.monitor()::monitor));
 
         ticks.add(copies.unreplicated().ticker());
 
-        ticks.add(always(segments.transfer()::proceed));
+        ticks.add(segments.transfer().ticker());
 
-        ticks.add(always(requests.appends()::flush));
+        ticks.add(requests.appends().ticker());
 
-        ticks.add(always(requests.handlers()::retry));
+        ticks.add(requests.handlers().waiting().ticker());
 
-        ticks.add(always(requests.appends()::expire));
+        monitors.add(segments.reconciler().ticker());
+        monitors.add(segments.removed().ticker());
 
         slowTicks.add(segments.retention().surveyTicker());
         slowTicks.add(stalls.ticker());
@@ -179,15 +180,9 @@ public final class Maintenance {
         copies.monitor().onChange(change);
         change.topics()
                 .ifPresentOrElse(
-                        some -> {
-                            some.forEach(requests.longPolls()::lookAgain);
-                            some.forEach(requests.appends()::flush);
-                        },
-                        () -> {
-                            requests.longPolls().lookAgain();
-                            requests.appends().flush();
-                        });
-        requests.handlers().retry();
+                        some -> some.forEach(requests.longPolls()::lookAgain), () -> requests.longPolls().lookAgain());
+        requests.appends().onChange(change);
+        requests.handlers().waiting().onChange(change);
         requests.recordReads().wake(change);
     }
 
@@ -222,14 +217,8 @@ public final class Maintenance {
             return;
         }
         sweep();
-        segments.reconciler().dropDeletedNow(view);
-        segments.removed().deleteNow(view);
-
         segments.retention().monitor();
-        requests.appends().forgetDeleted(view);
-
         requests.groups().monitor();
-        segments.reconciler().rollOverStopped(view);
     }
 
     /**

@@ -13,12 +13,9 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -33,29 +30,21 @@ final class RequestForwarder {
     private final PeerLinks peers;
     private final SegmentReader reads;
     private final LongSupplier clockNanos;
-    private final Queue<RoutedRequest> waiting = new ConcurrentLinkedQueue<>();
+    private final WaitingRequests waiting;
 
     RequestForwarder(
             LeaseHolder self,
             MetadataService metadata,
             PeerLinks peers,
             SegmentReader reads,
+            WaitingRequests waiting,
             LongSupplier clockNanos) {
+        this.waiting = waiting;
         this.reads = reads;
         this.self = self;
         this.metadata = metadata;
         this.peers = peers;
         this.clockNanos = clockNanos;
-    }
-
-    /** Removes and returns the waiting requests. */
-    List<RoutedRequest> takeWaiting() {
-        var again = new ArrayList<RoutedRequest>();
-        RoutedRequest next;
-        while ((next = waiting.poll()) != null) {
-            again.add(next);
-        }
-        return again;
     }
 
     /** Runs a request on the leader of the open segment, which also owns the shared cursor. */

@@ -47,6 +47,8 @@ final class RequestHandlers {
     private final MetadataService metadata;
     private final TopicChanges changes;
     private final RequestForwarder forwarder;
+    private final WaitingRequests waiting = new WaitingRequests(this::run);
+    private final Rollover rollover;
     private final LongTakes longTakes;
     private final LongPolls longPolls;
     private final ReplyMemory replyMemory;
@@ -74,7 +76,8 @@ final class RequestHandlers {
         this.metadata = metadata;
         this.changes = changes;
         this.longPolls = longPolls;
-        this.forwarder = new RequestForwarder(self, metadata, peers, reads, clockNanos);
+        this.rollover = rollover;
+        this.forwarder = new RequestForwarder(self, metadata, peers, reads, waiting, clockNanos);
 
         var places = new ReadHandlers(forwarder, metadata, store, reads, cursors);
         on(Command.Fetch.class, places::fetch);
@@ -227,9 +230,9 @@ final class RequestHandlers {
         return reply -> forwarder.answer(request, reply);
     }
 
-    /** Retries waiting requests; called when the metadata has changed, and periodically. */
-    void retry() {
-        forwarder.takeWaiting().forEach(this::run);
+    /** The requests that wait for a leader. */
+    WaitingRequests waiting() {
+        return waiting;
     }
 
     void run(RoutedRequest request) {
@@ -256,6 +259,7 @@ final class RequestHandlers {
         } else if (isForDeletedGroup(topic.get(), request)) {
             request.answer().accept(deletedGroup(request));
         } else {
+            rollover.hurry(command.topic());
             steps.getOrDefault(command.getClass(), RequestHandlers::refuse)
                     .take(topic.get(), command, request.forTopic(topic.get().id()));
         }

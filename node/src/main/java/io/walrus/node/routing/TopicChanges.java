@@ -25,6 +25,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -49,6 +50,9 @@ final class TopicChanges {
     private int creations;
 
     private int lastLeader;
+
+    /** The topics that REGISTER is creating through this node, which count towards the limit. */
+    private final Set<String> registering = ConcurrentHashMap.newKeySet();
 
     TopicChanges(
             MetadataService metadata,
@@ -88,11 +92,15 @@ final class TopicChanges {
     }
 
     /**
-     * The limit is checked against the metadata on this node, so topics that are created at the
-     * same moment may exceed it.
+     * The limit is checked against the metadata on this node, so topics that other nodes create at
+     * the same moment may exceed it.
      */
     Optional<Reply.Err> refusalToAdd(int partitions) {
-        int count = metadata.view().topics().size();
+        ClusterMetadata view = metadata.view();
+        int count = view.topics().size();
+        if (partitions > topicsMax - count - registering.size()) {
+            count += (int) registering.stream().filter(name -> view.topic(name).isEmpty()).count();
+        }
         if (partitions > topicsMax - count) {
             String counted =
                     partitions == 1
@@ -111,14 +119,16 @@ final class TopicChanges {
     }
 
     private void create(String topic, Consumer<Reply> answer) {
-        refusalToAdd(1)
-                .ifPresentOrElse(
-                        answer,
-                        () ->
-                                proposeWithLeader(leader -> creation(topic, leader))
-                                        .thenAccept(
-                                                outcome ->
-                                                        answer.accept(registered(topic, outcome))));
+        Optional<Reply.Err> refusal =
+                registering.contains(topic) ? Optional.empty() : refusalToAdd(1);
+        if (refusal.isPresent()) {
+            answer.accept(refusal.get());
+            return;
+        }
+        registering.add(topic);
+        proposeWithLeader(leader -> creation(topic, leader))
+                .whenComplete((outcome, failure) -> registering.remove(topic))
+                .thenAccept(outcome -> answer.accept(registered(topic, outcome)));
     }
 
     private MetadataCommand creation(String topic, int leader) {

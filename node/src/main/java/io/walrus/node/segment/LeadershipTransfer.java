@@ -6,6 +6,8 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -20,19 +22,22 @@ import java.util.function.Supplier;
 
 /**
  * Moves the leadership of all topics from this node to others, including topics that it becomes
- * leader of meanwhile. A few topics are moved at a time, so that each one pauses for one rollover
- * only.
+ * leader of meanwhile. A limited number of topics is moved at a time, so that each one pauses for
+ * one rollover only. Topics that have been written to go first, since a stopping node may not have
+ * time for all.
  *
  * <p>Any thread. The lock guards the lists of segments and is never held during a rollover.
  */
 public final class LeadershipTransfer {
 
-    private static final int CONCURRENT_MAX = 16;
+    private static final int CONCURRENT_MAX = RolloverQueue.RUNNING_MAX;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final Rollover rollover;
     private final Predicate<SegmentId> isOpenHere;
+    private final SerialTask rounds = new SerialTask(this::round);
+    private final Ticker ticker = new Ticker(this::tick);
     private final Supplier<Set<Integer>> liveNodes;
     private final Set<SegmentId> inFlight = new HashSet<>();
 
@@ -42,10 +47,13 @@ public final class LeadershipTransfer {
      */
     private final Set<SegmentId> remaining = new LinkedHashSet<>();
 
+    /** Segments that are still led here after a rollover; the next tick queues them again. */
+    private final Set<SegmentId> failed = new LinkedHashSet<>();
+
     private CompletableFuture<Void> done;
 
     /**
-     * @param isOpenHere whether the segment's writer is open, so that it can be sealed
+     * @param isOpenHere whether the segment's writer is open
      * @param liveNodes the nodes that can take over
      */
     public LeadershipTransfer(
@@ -72,7 +80,9 @@ public final class LeadershipTransfer {
                 done = new CompletableFuture<>();
             }
             mine = done;
-            remaining.addAll(ledHere(metadata.view()));
+            List<SegmentId> led = ledHere(metadata.view());
+            led.stream().filter(isOpenHere).forEach(remaining::add);
+            remaining.addAll(led);
         }
         proceed();
         return mine;
@@ -82,6 +92,7 @@ public final class LeadershipTransfer {
     public synchronized void end() {
         done = null;
         remaining.clear();
+        failed.clear();
     }
 
     /** Adds the topics that this node became leader of, and goes on. */
@@ -102,27 +113,49 @@ public final class LeadershipTransfer {
         proceed();
     }
 
-    /** Starts the rollovers that may start now; call it periodically. */
-    public void proceed() {
+    /** Retries while segments remain to be moved. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    private boolean tick() {
+        synchronized (this) {
+            remaining.addAll(failed);
+            failed.clear();
+        }
+        proceed();
+        return false;
+    }
+
+    private void proceed() {
+        rounds.request();
+    }
+
+    /** Starts the rollovers that may start now. */
+    private CompletionStage<Void> round() {
         CompletableFuture<Void> completed = null;
         List<SegmentId> next = List.of();
         synchronized (this) {
             if (done == null) {
-                return;
+                return CompletableFuture.completedStage(null);
             }
             ClusterMetadata view = metadata.view();
             boolean hasSuccessor = hasSuccessor();
             if (hasSuccessor) {
                 next = nextOnes(view);
             }
-            if (!hasSuccessor || isAllGiven(view)) {
+            if (!hasSuccessor || (!done.isDone() && isAllGiven(view))) {
                 completed = done;
+            }
+            if (!remaining.isEmpty() || !failed.isEmpty()) {
+                ticker.request();
             }
         }
         if (completed != null) {
             completed.complete(null);
         }
         next.forEach(this::roll);
+        return CompletableFuture.completedStage(null);
     }
 
     /** The next segments to move, up to the limit; drops those that are done. */
@@ -131,9 +164,8 @@ public final class LeadershipTransfer {
         Iterator<SegmentId> each = remaining.iterator();
         while (inFlight.size() < CONCURRENT_MAX && each.hasNext()) {
             SegmentId segment = each.next();
-            if (!isLedHere(view, segment)) {
-                each.remove();
-            } else if (isOpenHere.test(segment) && inFlight.add(segment)) {
+            each.remove();
+            if (isLedHere(view, segment) && !failed.contains(segment) && inFlight.add(segment)) {
                 next.add(segment);
             }
         }
@@ -142,9 +174,12 @@ public final class LeadershipTransfer {
 
     /** Checks all topics once more before it reports the end. */
     private boolean isAllGiven(ClusterMetadata view) {
-        if (remaining.isEmpty()) {
-            remaining.addAll(ledHere(view));
+        if (!remaining.isEmpty()
+                || inFlight.stream().anyMatch(segment -> isLedHere(view, segment))
+                || failed.stream().anyMatch(segment -> isLedHere(view, segment))) {
+            return false;
         }
+        remaining.addAll(ledHere(view));
         return remaining.isEmpty();
     }
 
@@ -154,10 +189,11 @@ public final class LeadershipTransfer {
                         (rolled, failure) -> {
                             synchronized (this) {
                                 inFlight.remove(segment);
+                                if (done != null && isLedHere(metadata.view(), segment)) {
+                                    failed.add(segment);
+                                }
                             }
-                            if (failure == null) {
-                                proceed();
-                            }
+                            proceed();
                         });
     }
 

@@ -5,12 +5,15 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
-import java.util.Optional;
+import io.walrus.node.task.Ticker;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Deletes this node's copies of segments that their topics keep no more: when the metadata shows
@@ -25,50 +28,69 @@ public final class RemovedSegments {
     private final Replicas replicas;
     private final Set<StoredSegment> deleting = ConcurrentHashMap.newKeySet();
 
-    /** What was looked at last; used by one caller at a time. */
-    private ClusterMetadata last;
+    private final Sweeps sweeps;
 
-    public RemovedSegments(SegmentStore store, Replicas replicas) {
+    /** The first segment of each topic that has lost segments, as of its last change. */
+    private final Map<String, StoredSegment> firstKept = new HashMap<>();
+
+    private volatile ClusterMetadata last;
+
+    public RemovedSegments(SegmentStore store, Replicas replicas, LongSupplier clockNanos) {
         this.store = store;
         this.replicas = replicas;
+        this.sweeps = new Sweeps(this::deleteAllRemoved, clockNanos);
+    }
+
+    /** Checks the whole store for a while after each removal. */
+    public Ticker ticker() {
+        return sweeps.ticker();
     }
 
     /** Looks at the topics that have changed only. */
     public synchronized void onChange(ViewChange change) {
-        ClusterMetadata before = last;
-        last = change.view();
-        if (before == null) {
-            deleteNow(last);
-            return;
+        boolean isFirst = last == null;
+        if (isFirst || change.view().version() >= last.version()) {
+            last = change.view();
         }
-        Stream<TopicMetadata> changed =
-                change.topics()
-                        .map(names -> names.stream().flatMap(name -> last.topic(name).stream()))
-                        .orElseGet(() -> last.topics().values().stream());
-        changed.forEach(
-                topic -> before.topic(topic.name()).ifPresent(old -> deleteBetween(old, topic)));
-    }
-
-    private void deleteBetween(TopicMetadata old, TopicMetadata now) {
-        if (old.id() == now.id()) {
-            IntStream.range(old.firstSegment().number(), now.firstSegment().number())
-                    .forEach(number -> delete(StoredSegment.of(now, number), now));
+        if (change.topics().isEmpty()) {
+            firstKept.values().removeIf(first -> !first.topic().isIn(last));
+        }
+        for (String name : change.topics().orElseGet(last.topics()::keySet)) {
+            last.topic(name)
+                    .filter(topic -> topic.isRemoved(1))
+                    .ifPresentOrElse(
+                            topic -> deleteNewlyRemoved(topic, isFirst),
+                            () -> firstKept.remove(name));
+        }
+        if (isFirst && !firstKept.isEmpty()) {
+            sweeps.once();
         }
     }
 
-    /**
-     * Looks at all that is stored. The monitor calls it again, since a copy that was under way may
-     * have brought a segment back.
-     */
-    public void deleteNow(ClusterMetadata view) {
-        if (view.topics().values().stream().noneMatch(topic -> topic.isRemoved(1))) {
-            return;
+    private void deleteNewlyRemoved(TopicMetadata topic, boolean isLeftToSweep) {
+        StoredSegment first = StoredSegment.of(topic, topic.firstSegment().number());
+        StoredSegment before = firstKept.put(topic.name(), first);
+        int from = before != null && before.topic().equals(first.topic()) ? before.number() : 1;
+        if (!isLeftToSweep && from < first.number()) {
+            IntStream.range(from, first.number())
+                    .forEach(number -> delete(StoredSegment.of(topic, number), topic));
+            sweeps.extend();
         }
-        for (StoredSegment segment : store.segments()) {
-            if (segment.isRemovedIn(view)) {
-                delete(segment, view.topic(segment.topic().name()).orElseThrow());
-            }
-        }
+    }
+
+    private CompletionStage<?> deleteAllRemoved() {
+        return store.onWorker(store::segments)
+                .thenAccept(
+                        held -> {
+                            ClusterMetadata view = last;
+                            for (StoredSegment segment : held) {
+                                if (segment.isRemovedIn(view)) {
+                                    delete(
+                                            segment,
+                                            view.topic(segment.topic().name()).orElseThrow());
+                                }
+                            }
+                        });
     }
 
     private void delete(StoredSegment segment, TopicMetadata topic) {
@@ -81,7 +103,10 @@ public final class RemovedSegments {
                         (done, failure) -> {
                             replicas.close(segment);
                             deleting.remove(segment);
-                            Optional.ofNullable(failure).ifPresent(why -> tell(segment, why));
+                            if (failure != null) {
+                                tell(segment, failure);
+                                sweeps.extend();
+                            }
                         });
     }
 

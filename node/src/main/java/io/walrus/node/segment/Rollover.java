@@ -2,6 +2,7 @@ package io.walrus.node.segment;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -17,6 +18,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -36,6 +39,9 @@ import java.util.function.Supplier;
  * <p>Every step may be repeated: sealing gives the same count again, and the proposal names the
  * segment and epoch that it expects. Before a proposal without an answer is made again, the
  * metadata is checked for its effect.
+ *
+ * <p>An idle topic takes a shorter way that touches no log. An unused segment is moved to the next
+ * leader, and one whose writer was never opened is sealed in the metadata only.
  */
 public final class Rollover {
 
@@ -47,6 +53,8 @@ public final class Rollover {
         void thaw(StoredSegment segment);
     }
 
+    private record Attempt(long epoch, CompletableFuture<Void> done) {}
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -54,13 +62,22 @@ public final class Rollover {
     private final Replicas replicas;
     private final Supplier<Set<Integer>> liveNodes;
     private final Stalls stalls;
-    private final Map<StoredSegment, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
-    private final Set<StoredSegment> failed = ConcurrentHashMap.newKeySet();
+    private final Map<StoredSegment, Attempt> running = new ConcurrentHashMap<>();
+    private final Set<Leadership> failed = ConcurrentHashMap.newKeySet();
+    private final Ticker ticker =
+            new Ticker(
+                    () -> {
+                        retry();
+                        return !failed.isEmpty();
+                    });
 
-    /** Segments whose seal may still be applied, and whose topic's cursor is frozen for that. */
-    private final Set<StoredSegment> frozen = ConcurrentHashMap.newKeySet();
+    /**
+     * The epochs of segments whose seal may still be applied, and whose cursor is frozen for that.
+     */
+    private final Map<StoredSegment, Long> frozen = new ConcurrentHashMap<>();
 
-    private final RolloverQueue queue = new RolloverQueue(led -> start(led.segment()));
+    private final Predicate<Leadership> isBlocking = this::isBlocking;
+    private final RolloverQueue queue = new RolloverQueue(this::start);
 
     public Rollover(
             LeaseHolder self,
@@ -88,73 +105,166 @@ public final class Rollover {
 
     /**
      * Starts or joins the rollover of a segment that this node leads; completes when the metadata
-     * on this node shows that the segment is no longer open.
+     * on this node shows that the segment is no longer open, or has been moved because it was
+     * unused.
      */
     public CompletionStage<Void> start(StoredSegment segment) {
+        return current(segment)
+                .map(this::start)
+                .orElseGet(() -> CompletableFuture.completedStage(null));
+    }
+
+    /** Queues a rollover that no client is waiting for. */
+    public void startInBackground(StoredSegment segment) {
+        current(segment)
+                .filter(led -> !isRunning(led) && !failed.contains(led))
+                .ifPresent(queue::add);
+    }
+
+    private boolean isRunning(Leadership led) {
+        Attempt attempt = running.get(led.segment());
+        return attempt != null && attempt.epoch() == led.epoch();
+    }
+
+    /** Starts the queued rollovers that keep a topic from serving its clients. */
+    public void hurry(String topic) {
+        queue.startNow(topic, isBlocking);
+    }
+
+    private boolean isBlocking(Leadership led) {
+        return toSeal(led)
+                .filter(known -> known.state() != SegmentState.OPEN || !self.opened(known))
+                .isPresent();
+    }
+
+    private Optional<Leadership> current(StoredSegment segment) {
+        // The epoch of a segment grows by one when it starts sealing.
+        return toSeal(segment)
+                .map(
+                        ours ->
+                                new Leadership(
+                                        segment,
+                                        ours.state() == SegmentState.OPEN
+                                                ? ours.epoch()
+                                                : ours.epoch() - 1));
+    }
+
+    private CompletionStage<Void> start(Leadership led) {
         var mine = new CompletableFuture<Void>();
-        CompletableFuture<Void> first = running.putIfAbsent(segment, mine);
+        Attempt first = running.putIfAbsent(led.segment(), new Attempt(led.epoch(), mine));
         if (first != null) {
-            return first;
+            // One epoch at a time, so that the thaw for one cannot undo the freeze for the next.
+            return first.epoch() == led.epoch()
+                    ? first.done()
+                    : first.done().exceptionally(failure -> null).thenCompose(ended -> start(led));
         }
-        Stalls.Work work = track(segment);
-        attempt(segment, work)
+        Stalls.Work work = track(led);
+        CompletableFuture.completedStage(led)
+                .thenCompose(begun -> attempt(led, work))
                 .whenComplete(
                         (done, failure) -> {
-                            running.remove(segment);
+                            thawIfSealed(led);
+                            running.remove(led.segment());
                             if (failure == null) {
                                 mine.complete(null);
                             } else {
-                                retryLater(segment, work, failure);
+                                retryLater(led, work, failure);
                                 mine.completeExceptionally(failure);
                             }
                         });
         return mine;
     }
 
-    /** Queues a rollover that no client is waiting for. */
-    public void startInBackground(StoredSegment segment) {
-        toSeal(segment).ifPresent(ours -> queue.add(new Leadership(segment, ours.epoch())));
+    private Stalls.Work track(Leadership led) {
+        return led.segment().track(stalls, Stalls.Kind.ROLLOVER, () -> toSeal(led).isPresent());
     }
 
-    private Stalls.Work track(StoredSegment segment) {
-        return segment.track(stalls, Stalls.Kind.ROLLOVER, () -> toSeal(segment).isPresent());
-    }
-
-    private void retryLater(StoredSegment segment, Stalls.Work work, Throwable failure) {
-        if (toSeal(segment).isPresent()) {
+    private void retryLater(Leadership led, Stalls.Work work, Throwable failure) {
+        if (toSeal(led).isPresent()) {
             work.failed(Refusals.of(failure).message());
         }
-        failed.add(segment);
+        failed.add(led);
+        ticker.request();
+    }
+
+    /** Calls {@link #retry} while there are failed rollovers. */
+    public Ticker ticker() {
+        return ticker;
     }
 
     /** Retries failed rollovers. */
     public void retry() {
-        for (StoredSegment segment : List.copyOf(failed)) {
-            if (failed.remove(segment)) {
-                start(segment);
+        for (Leadership led : List.copyOf(failed)) {
+            if (failed.remove(led)) {
+                start(led);
             }
         }
     }
 
-    private CompletionStage<Void> attempt(StoredSegment segment, Stalls.Work work) {
-        Optional<SegmentMetadata> ours = toSeal(segment);
+    private CompletionStage<Void> attempt(Leadership led, Stalls.Work work) {
+        StoredSegment segment = led.segment();
+        Optional<SegmentMetadata> ours = toSeal(led);
         if (ours.isEmpty()) {
-            thaw(segment);
             return CompletableFuture.completedFuture(null);
         }
-        if (!ours.get().isReplicated()) {
-            return seal(segment, ours.get(), work);
+        if (ours.get().isReplicated()
+                && (!self.opened(ours.get()) || store.replicas().isDamaged(segment))) {
+            return giveUp(led, Set.of());
         }
-        if (!self.opened(ours.get()) || store.replicas().isDamaged(segment)) {
-            return giveUp(segment, Set.of()).thenRun(() -> thaw(segment));
+        // The cursor may have a position to store, for which it must still be able to open the
+        // writer.
+        CompletionStage<Void> still =
+                self.opened(ours.get()) && !store.wasOpened(segment)
+                        ? freeze(led)
+                        : CompletableFuture.completedStage(null);
+        return still.thenCompose(
+                frozenNow -> {
+                    store.retire(segment, led.epoch());
+                    return toSeal(led)
+                            .map(known -> end(led, known, work))
+                            .orElseGet(() -> CompletableFuture.completedStage(null));
+                });
+    }
+
+    /** No writer can be opened any longer, so this node knows whether there has been one. */
+    private CompletionStage<Void> end(Leadership led, SegmentMetadata ours, Stalls.Work work) {
+        if (ours.isUnused()) {
+            // No log may be sealed, because the next leader continues with the same segment.
+            return giveUp(led, Set.of());
+        }
+        if (isUntouched(led.segment(), ours)) {
+            return sealEmpty(led, ours);
+        }
+        if (!ours.isReplicated()) {
+            return seal(led, ours, work);
         }
         // The replicas can seal it without this node, whose log may be what failed.
-        return seal(segment, ours.get(), work)
+        return seal(led, ours, work)
                 .exceptionallyCompose(
                         failure ->
                                 isOfStorage(failure)
-                                        ? giveUp(segment, Set.of()).thenRun(() -> thaw(segment))
+                                        ? giveUp(led, Set.of())
                                         : CompletableFuture.failedStage(failure));
+    }
+
+    /** Earlier releases expect the replicas of every sealed segment to have its stream. */
+    private boolean isUntouched(StoredSegment segment, SegmentMetadata ours) {
+        return metadata.view().featureLevel() >= FeatureLevel.BATCHES
+                && ours.state() == SegmentState.OPEN
+                && self.opened(ours)
+                && !store.wasOpened(segment)
+                && !store.replicas().isHeld(segment);
+    }
+
+    private CompletionStage<Void> sealEmpty(Leadership led, SegmentMetadata ours) {
+        ClusterMetadata view = metadata.view();
+        List<Replica> holders = ours.copies().stream().filter(copy -> copy.isIn(view)).toList();
+        if (holders.size() < ours.ackQuorum()) {
+            return giveUp(led, Set.of());
+        }
+        var end = new Sealed(0, Optional.of(SegmentSize.EMPTY), holders);
+        return propose(led.segment().id(), ours, end, CursorPosition.START)
+                .thenAccept(outcome -> requireSealed(led, outcome));
     }
 
     private static boolean isOfStorage(Throwable failure) {
@@ -164,10 +274,10 @@ public final class Rollover {
                 || code == ErrorCode.STORAGE_FULL;
     }
 
-    private CompletionStage<Void> seal(
-            StoredSegment segment, SegmentMetadata ours, Stalls.Work work) {
+    private CompletionStage<Void> seal(Leadership led, SegmentMetadata ours, Stalls.Work work) {
+        StoredSegment segment = led.segment();
         return store.seal(segment)
-                .thenCompose(count -> freeze(segment).thenApply(still -> count))
+                .thenCompose(count -> freeze(led).thenApply(still -> count))
                 .thenCompose(count -> sealEverywhere(segment, ours, count, work))
                 .thenCompose(
                         end ->
@@ -181,8 +291,7 @@ public final class Rollover {
                                                                 place.within(
                                                                         segment.number(),
                                                                         end.count()))))
-                .thenAccept(outcome -> requireSealed(segment, outcome))
-                .whenComplete((done, failure) -> thawIfSealed(segment));
+                .thenAccept(outcome -> requireSealed(led, outcome));
     }
 
     /** The count, the size, and the stores that have all entries; none if there is one replica. */
@@ -206,57 +315,60 @@ public final class Rollover {
      * @param avoided nodes that the next segment is placed on only if there are no others
      */
     public CompletionStage<Void> giveUp(StoredSegment segment, Set<Integer> avoided) {
-        Stalls.Work work = track(segment);
-        // The next leader may acknowledge entries before this node sees that it has lost the
-        // segment.
-        store.stopWriting(segment);
-        return NextLeader.chosen(metadata, () -> beginSeal(segment, avoided))
-                .thenAccept(outcome -> requireSealed(segment, outcome))
+        Optional<Leadership> current = current(segment);
+        if (current.isEmpty()) {
+            store.stopWriting(segment);
+            return CompletableFuture.completedStage(null);
+        }
+        Leadership led = current.get();
+        Stalls.Work work = track(led);
+        return giveUp(led, avoided)
                 .whenComplete(
                         (done, failure) -> {
                             if (failure != null) {
-                                retryLater(segment, work, failure);
+                                retryLater(led, work, failure);
                             }
                         });
     }
 
-    private CompletionStage<Outcome> beginSeal(StoredSegment segment, Set<Integer> avoided) {
-        Optional<SegmentMetadata> ours = toSeal(segment);
-        return ours.isEmpty()
+    private CompletionStage<Void> giveUp(Leadership led, Set<Integer> avoided) {
+        // The next leader may acknowledge entries before this node sees that it has lost the
+        // segment.
+        store.retire(led.segment(), led.epoch());
+        store.stopWriting(led.segment());
+        return NextLeader.chosen(metadata, () -> beginSeal(led, avoided))
+                .thenAccept(outcome -> requireSealed(led, outcome));
+    }
+
+    private CompletionStage<Outcome> beginSeal(Leadership led, Set<Integer> avoided) {
+        SegmentId id = led.segment().id();
+        return toSeal(led).isEmpty()
                 ? CompletableFuture.completedStage(new Outcome.Applied(0, false))
                 : metadata.propose(
                         new MetadataCommand.BeginSeal(
-                                segment.id(),
-                                ours.get().epoch(),
-                                Optional.of(next(segment.id(), avoided))));
+                                id, led.epoch(), Optional.of(next(id, avoided))));
     }
 
     /**
      * The segment may have been taken over while its writes ended, and this node may lead a later
      * one.
      */
-    private CompletionStage<Void> freeze(StoredSegment segment) {
-        if (toSeal(segment).isEmpty()) {
+    private CompletionStage<Void> freeze(Leadership led) {
+        if (toSeal(led).isEmpty()) {
             throw new RefusedException(
-                    ErrorCode.NO_LEADER, "other nodes have taken over " + segment);
+                    ErrorCode.NO_LEADER, "other nodes have taken over " + led.segment());
         }
-        frozen.add(segment);
-        return cursors.freeze(segment);
+        frozen.put(led.segment(), led.epoch());
+        return cursors.freeze(led.segment());
     }
 
     /**
      * Thaws the cursor only when the metadata shows the seal. Until then a proposal without an
      * answer may still be applied, and the next owner would hand out again what is handed out here.
      */
-    private void thawIfSealed(StoredSegment segment) {
-        if (toSeal(segment).isEmpty()) {
-            thaw(segment);
-        }
-    }
-
-    private void thaw(StoredSegment segment) {
-        if (frozen.remove(segment)) {
-            cursors.thaw(segment);
+    private void thawIfSealed(Leadership led) {
+        if (toSeal(led).isEmpty() && frozen.remove(led.segment(), led.epoch())) {
+            cursors.thaw(led.segment());
         }
     }
 
@@ -310,10 +422,18 @@ public final class Rollover {
      * Fails unless the metadata on this node shows the seal, whatever the proposal returned: the
      * cursor may serve again only then.
      */
-    private void requireSealed(StoredSegment segment, Outcome outcome) {
-        if (toSeal(segment).isPresent()) {
-            throw unsealed(segment.id(), outcome);
+    private void requireSealed(Leadership led, Outcome outcome) {
+        if (toSeal(led).isPresent()) {
+            throw unsealed(led.segment().id(), outcome);
         }
+    }
+
+    /** An unused segment that was moved back to this node has a later epoch. */
+    private Optional<SegmentMetadata> toSeal(Leadership led) {
+        return toSeal(led.segment())
+                .filter(
+                        known ->
+                                known.state() != SegmentState.OPEN || known.epoch() == led.epoch());
     }
 
     /**

@@ -6,26 +6,31 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.task.Stalls;
-import java.util.List;
+import io.walrus.node.task.Ticker;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the store of this node in line with the metadata: opens a writer for each segment that
- * this node was made leader of, and rolls over those that it led before a restart.
+ * Brings the store of this node in line with the metadata. It rolls over the segments that this
+ * node led before a restart, closes those that others have sealed, and removes the data of deleted
+ * topics. A new segment needs nothing until {@link SegmentOpener} is asked for it.
  *
  * <p>A restarted leader never writes to an old segment again: the segment is sealed at its
  * recovered count and the next one begins. The same happens to a segment that was taken from this
  * node while it did not answer. Where a segment has other replicas, these find its count together.
- * Data of deleted topics is removed.
  */
 public final class SegmentReconciler {
 
@@ -35,172 +40,164 @@ public final class SegmentReconciler {
     private final SegmentStore store;
     private final Rollover rollover;
     private final Replicas replicas;
-    private final Consumer<String> topicChanged;
-    private final Stalls stalls;
-    private final Set<StoredSegment> opened = ConcurrentHashMap.newKeySet();
-    private final Set<String> failed = ConcurrentHashMap.newKeySet();
-    private final Set<StoredTopic> dropping = ConcurrentHashMap.newKeySet();
-    private final AtomicReference<ClusterMetadata> last = new AtomicReference<>();
+    private final Sweeps sweeps;
+    private final Set<String> led = ConcurrentHashMap.newKeySet();
+
+    /** Deleted topics that may have state in memory, even if they have no stream. */
+    private final Set<StoredTopic> deleted = ConcurrentHashMap.newKeySet();
+
+    /** The id of each topic at its last change, since changes may name any subset of the topics. */
+    private final Map<String, Long> ids = new ConcurrentHashMap<>();
+
+    private final AtomicReference<@Nullable ClusterMetadata> last = new AtomicReference<>();
 
     public SegmentReconciler(
             LeaseHolder self,
             SegmentStore store,
             Rollover rollover,
             Replicas replicas,
-            Consumer<String> topicChanged,
-            Stalls stalls) {
-        this.stalls = stalls;
+            LongSupplier clockNanos) {
         this.self = self;
         this.store = store;
         this.rollover = rollover;
         this.replicas = replicas;
-        this.topicChanged = topicChanged;
+        this.sweeps = new Sweeps(this::dropDeleted, clockNanos);
+    }
+
+    /** Repeats the removal of deleted topics for a while after each deletion. */
+    public Ticker ticker() {
+        return sweeps.ticker();
     }
 
     /**
-     * @return whether topics may have been deleted since the last change
+     * @return whether topics may have been deleted since the last change. That is true for the
+     *     first change, since topics may have been deleted while this node was down
      */
     public boolean onChange(ViewChange change) {
         ClusterMetadata view = change.view();
-        boolean hasLostOne = hasLostOne(last.getAndSet(view), change);
-        if (hasLostOne) {
-            dropDeletedNow(view);
+        ClusterMetadata before = last.getAndAccumulate(view, SegmentReconciler::newer);
+        var lost = new ArrayList<StoredTopic>();
+        for (String name : change.topics().orElseGet(ids::keySet)) {
+            Long id = ids.get(name);
+            if (id != null && new StoredTopic(name, id).isDeletedIn(view) && ids.remove(name, id)) {
+                lost.add(new StoredTopic(name, id));
+            }
         }
-        List<String> again = List.copyOf(failed);
-        again.forEach(failed::remove);
-        change.topics()
-                .ifPresentOrElse(
-                        names ->
-                                Stream.concat(names.stream(), again.stream())
-                                        .flatMap(name -> view.topic(name).stream())
-                                        .forEach(topic -> take(view, topic)),
-                        () -> view.topics().values().forEach(topic -> take(view, topic)));
-        return hasLostOne;
+        lost.forEach(topic -> led.remove(topic.name()));
+        deleted.addAll(lost);
+        if (before == null) {
+            sweeps.once();
+        } else if (!lost.isEmpty()) {
+            sweeps.begin();
+        } else if (change.topics()
+                .map(names -> names.stream().anyMatch(name -> view.topic(name).isEmpty()))
+                .orElse(true)) {
+            // One change may cover the whole life of a topic.
+            sweeps.extend();
+        }
+        topicsIn(view, change).forEach(topic -> reconcile(view, topic));
+        return before == null || !lost.isEmpty();
+    }
+
+    private static @Nullable ClusterMetadata newer(
+            @Nullable ClusterMetadata one, @Nullable ClusterMetadata other) {
+        return one == null || (other != null && other.version() >= one.version()) ? other : one;
+    }
+
+    private static Stream<TopicMetadata> topicsIn(ClusterMetadata view, ViewChange change) {
+        return change.topics()
+                .map(names -> names.stream().flatMap(name -> view.topic(name).stream()))
+                .orElseGet(() -> view.topics().values().stream());
     }
 
     /**
-     * Whether the change may have deleted a topic. True for the first change, since topics may have
-     * been deleted while this node was down.
+     * Cleans up after a writer that was opened while the segment ended or its topic was deleted.
      */
-    private static boolean hasLostOne(ClusterMetadata before, ViewChange change) {
-        if (before == null) {
-            return true;
+    void openedLate(StoredSegment segment, ClusterMetadata view) {
+        if (segment.topic().isDeletedIn(view)) {
+            replicas.close(segment);
+            deleted.add(segment.topic());
+            sweeps.begin();
+        } else {
+            segment.topic().knownIn(view).ifPresent(topic -> reconcile(view, topic));
         }
-        Stream<TopicMetadata> known =
-                change.topics()
-                        .map(names -> names.stream().flatMap(name -> before.topic(name).stream()))
-                        .orElseGet(() -> before.topics().values().stream());
-        return known.anyMatch(topic -> !StoredTopic.of(topic).isIn(change.view()));
     }
 
-    private void take(ClusterMetadata view, TopicMetadata topic) {
-        for (SegmentMetadata segment : topic.segments()) {
-            if (segment.leaderNode() != self.nodeId()
-                    || !segment.leaderStore().equals(self.storeId())) {
-                continue;
-            }
-            if (segment.state() != SegmentState.SEALED) {
-                take(view, topic, segment);
-            } else if (segment.isReplicated()) {
-                giveUp(StoredSegment.of(topic, segment.number()), segment.count().getAsLong());
+    int ledCount() {
+        return led.size();
+    }
+
+    private void reconcile(ClusterMetadata view, TopicMetadata topic) {
+        ids.merge(topic.name(), topic.id(), Math::max);
+        if (topic.openSegment().filter(self::opened).isPresent()) {
+            led.add(topic.name());
+        } else {
+            led.remove(topic.name());
+        }
+        for (SegmentMetadata known : topic.segments()) {
+            if (known.leaderNode() == self.nodeId() && known.leaderStore().equals(self.storeId())) {
+                reconcile(view, StoredSegment.of(topic, known.number()), known);
             }
         }
         replicas.recover(topic);
     }
 
-    /** What this node had not sealed itself was sealed by the other replicas. */
-    private void giveUp(StoredSegment segment, long count) {
-        if (store.isWritable(segment)) {
-            store.sealedByOthers(segment, count);
-        }
-        replicas.close(segment);
-    }
-
-    /**
-     * Removes the data of deleted topics. The monitor calls it again, since a request in flight may
-     * have created a stream anew.
-     */
-    public void dropDeletedNow(ClusterMetadata view) {
-        opened.removeIf(segment -> segment.topic().isDeletedIn(view) || segment.isRemovedIn(view));
-        for (StoredTopic topic : store.topics()) {
-            if (topic.isDeletedIn(view) && dropping.add(topic)) {
-                store.deleteTopic(topic).whenComplete((done, failure) -> dropped(topic, failure));
-            }
+    private void reconcile(ClusterMetadata view, StoredSegment segment, SegmentMetadata known) {
+        if (known.state() == SegmentState.OPEN) {
+            reconcileOpen(view, segment, known);
+        } else if (known.isReplicated()) {
+            // What this node has not sealed itself is sealed by the other replicas.
+            known.count().ifPresent(count -> store.sealedByOthers(segment, count));
+            replicas.close(segment);
+        } else if (known.state() == SegmentState.SEALING) {
+            rollover.startInBackground(segment);
         }
     }
 
-    /** Rolls over the open segments whose writers have stopped, in case that was missed. */
-    public void rollOverStopped(ClusterMetadata view) {
-        for (TopicMetadata topic : view.topics().values()) {
-            topic.openSegment()
-                    .filter(open -> open.leaderNode() == self.nodeId())
-                    .map(open -> StoredSegment.of(topic, open.number()))
-                    .filter(store::isStopped)
-                    .ifPresent(rollover::start);
-        }
-    }
-
-    /** A failed removal is retried with the next change. */
-    private void dropped(StoredTopic topic, Throwable failure) {
-        dropping.remove(topic);
-        if (failure != null) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "could not remove the data of the deleted topic {0} yet: {1}",
-                    topic,
-                    Refusals.of(failure).message());
-            last.set(null);
-        }
-    }
-
-    /**
-     * Opens the writer of an open segment once. A segment that is being sealed is rolled over,
-     * which joins a rollover in progress.
-     */
-    private void take(ClusterMetadata view, TopicMetadata topic, SegmentMetadata open) {
-        StoredSegment segment = StoredSegment.of(topic, open.number());
-        if (open.state() == SegmentState.SEALING) {
-            if (open.isReplicated()) {
-                replicas.close(segment);
-            } else {
+    private void reconcileOpen(ClusterMetadata view, StoredSegment segment, SegmentMetadata known) {
+        if (!self.opened(known)) {
+            rollover.startInBackground(segment);
+        } else if (store.wasOpened(segment)) {
+            if (store.isStopped(segment)) {
+                // In case the writer's own report was missed.
                 rollover.start(segment);
             }
-            return;
+        } else if (known.holders(view).size() < known.ackQuorum()) {
+            // Too many replicas have left the cluster for the first append to succeed.
+            rollover.startInBackground(segment);
         }
-        if (!opened.add(segment)) {
-            return;
-        }
-        if (!self.opened(open)) {
-            rollover.start(segment);
-            return;
-        }
-        var quorum = DurableQuorum.of(self.nodeId(), open.replicas(), open.ackQuorum());
-        store.openSegment(segment, open.epoch(), quorum, replicas.open(segment, open, quorum))
-                .whenComplete(
-                        (done, failure) -> {
-                            if (failure != null) {
-                                retryLater(segment, failure);
-                            }
-                            topicChanged.accept(topic.name());
+    }
+
+    /** A failed removal is retried by the next sweep. */
+    private CompletionStage<?> dropDeleted() {
+        return store.onWorker(store::topics)
+                .thenCompose(
+                        held -> {
+                            ClusterMetadata view = Objects.requireNonNull(last.get());
+                            held.stream()
+                                    .filter(topic -> topic.isDeletedIn(view))
+                                    .forEach(deleted::add);
+                            var gone = new HashSet<>(deleted);
+                            return gone.isEmpty()
+                                    ? CompletableFuture.<Void>completedStage(null)
+                                    : drop(gone);
                         });
     }
 
-    /** Opening is retried with the next change of any topic, or by the monitor. */
-    private void retryLater(StoredSegment segment, Throwable failure) {
-        // The next attempt has its own quorum, to which the replicas must report.
-        replicas.close(segment);
-        opened.remove(segment);
-        failed.add(segment.topic().name());
-        segment.track(stalls, Stalls.Kind.ROLLOVER, () -> isUnopened(segment))
-                .failed("this node cannot open the segment: " + Refusals.of(failure).message());
-    }
-
-    private boolean isUnopened(StoredSegment segment) {
-        ClusterMetadata view = last.get();
-        return !store.isWritable(segment)
-                && (view == null
-                        || segment.knownIn(view)
-                                .filter(known -> known.state() == SegmentState.OPEN)
-                                .isPresent());
+    private CompletionStage<Void> drop(Set<StoredTopic> gone) {
+        deleted.removeAll(gone);
+        return store.deleteTopics(gone)
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                LOG.log(
+                                        System.Logger.Level.WARNING,
+                                        "could not remove the data of the deleted topic {0} yet: {1}",
+                                        gone.iterator().next(),
+                                        Refusals.of(failure).message());
+                                deleted.addAll(gone);
+                                sweeps.extend();
+                            }
+                        });
     }
 }

@@ -18,6 +18,11 @@ public interface SegmentDemand {
                 public boolean isAwaited(String topic) {
                     return false;
                 }
+
+                @Override
+                public int ledCount() {
+                    return 0;
+                }
             };
 
     /** Opens the writer of a segment; fails unless this node may write to the segment now. */
@@ -25,4 +30,7 @@ public interface SegmentDemand {
 
     /** Whether appends or other requests are waiting for the topic on this node. */
     boolean isAwaited(String topic);
+
+    /** The number of open segments that this node leads, with or without a writer. */
+    int ledCount();
 }

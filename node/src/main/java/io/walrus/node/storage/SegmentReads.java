@@ -52,8 +52,11 @@ final class SegmentReads {
         if (writer != null && !writer.isStopped()) {
             return writer.ackedCount();
         }
+        long stored = replicas.count(segment);
+        // A writer that was opened meanwhile may have stored entries that are not acknowledged.
+        writer = writer == null ? writers.get(segment) : writer;
         long unsealed = writer == null ? Long.MAX_VALUE : writer.ackedCount();
-        return Math.min(replicas.count(segment), agreedCount.apply(segment).orElse(unsealed));
+        return Math.min(stored, agreedCount.apply(segment).orElse(unsealed));
     }
 
     /**

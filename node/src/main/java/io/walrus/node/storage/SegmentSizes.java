@@ -11,7 +11,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.ToLongFunction;
 
 /**
@@ -33,16 +35,23 @@ final class SegmentSizes {
      * Measures those of the segments that have a whole copy here.
      *
      * @param readable how many entries of a segment can be read
+     * @param isLedHere whether this node leads a segment under an epoch
      */
     Map<Integer, SegmentSize> of(
             TopicMetadata topic,
             List<SegmentMetadata> segments,
-            ToLongFunction<StoredSegment> readable) {
+            ToLongFunction<StoredSegment> readable,
+            BiPredicate<StoredSegment, Long> isLedHere) {
         var held = new HashMap<Integer, SegmentSize>();
         for (SegmentMetadata known : segments) {
             StoredSegment segment = StoredSegment.of(topic, known.number());
-            of(segment, known.count().orElseGet(() -> readable.applyAsLong(segment)))
-                    .ifPresent(size -> held.put(known.number(), size));
+            long count = known.count().orElseGet(() -> readable.applyAsLong(segment));
+            // An empty segment may have no stream.
+            if (count == 0 && (known.isSealedEmpty() || isLedHere.test(segment, known.epoch()))) {
+                held.put(known.number(), SegmentSize.EMPTY);
+            } else {
+                of(segment, count).ifPresent(size -> held.put(known.number(), size));
+            }
         }
         return held;
     }
@@ -91,7 +100,7 @@ final class SegmentSizes {
         measured.remove(segment);
     }
 
-    void forget(StoredTopic topic) {
-        measured.keySet().removeIf(segment -> segment.topic().equals(topic));
+    void forget(Set<StoredTopic> topics) {
+        measured.keySet().removeIf(segment -> topics.contains(segment.topic()));
     }
 }

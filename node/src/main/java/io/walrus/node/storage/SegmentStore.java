@@ -17,7 +17,6 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -32,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
  * The segments and shared cursors that this node stores, on the log engine.
@@ -133,13 +133,17 @@ public final class SegmentStore {
      */
     public void open(Executor workers, Function<WalOptions, Wal> engine) {
         this.workers = workers;
+        LongConsumer written =
+                options.fsync() instanceof FsyncPolicy.None
+                        ? new GradualSync(() -> wal.sync(), workers)::written
+                        : bytes -> {};
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())
                                 .fsync(options.fsync())
                                 .backend(options.backend())
                                 .reserve(CURSOR_RESERVE_BYTES, SegmentStreams.CURSOR_PREFIX)
-                                .observer(new ObservedEngine(observer, writtenBytes(workers)))
+                                .observer(new ObservedEngine(observer, written))
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
         this.finder = new EntryFinder(wal, workers);
@@ -158,12 +162,6 @@ public final class SegmentStore {
                         segment -> agreedCount.apply(segment),
                         segment -> whenDamaged.accept(segment));
         this.sizes = new SegmentSizes(wal, replicas);
-    }
-
-    private LongConsumer writtenBytes(Executor workers) {
-        return options.fsync() instanceof FsyncPolicy.None
-                ? new GradualSync(() -> wal.sync(), workers)::written
-                : bytes -> {};
     }
 
     /** Stops all writers, waits for what is in flight, closes the engine; blocks. */
@@ -195,23 +193,18 @@ public final class SegmentStore {
 
     /** Topics that have a segment or a cursor here. */
     public Set<StoredTopic> topics() {
-        var held = new HashSet<StoredTopic>();
-        replicas.damaged().forEach(segment -> held.add(segment.topic()));
-        wal.topics().forEach(stream -> SegmentStreams.topicOf(stream).ifPresent(held::add));
-        return held;
+        return HeldStreams.topics(wal, replicas);
     }
 
     /** The segments of which anything is here, if only a record of damage. */
     public Set<StoredSegment> segments() {
-        var held = new HashSet<>(replicas.damaged());
-        wal.topics().forEach(stream -> SegmentStreams.segmentOf(stream).ifPresent(held::add));
-        return held;
+        return HeldStreams.segments(wal, replicas);
     }
 
     /** The sizes of those of the segments that have a whole copy here. */
     public CompletionStage<Map<Integer, SegmentSize>> sizes(
             TopicMetadata topic, List<SegmentMetadata> segments) {
-        return onWorker(() -> sizes.of(topic, segments, this::readableCount));
+        return onWorker(() -> sizes.of(topic, segments, this::readableCount, this::isTopicEnd));
     }
 
     /**
@@ -252,45 +245,41 @@ public final class SegmentStore {
                 });
     }
 
-    /**
-     * Makes a segment writable under {@code epoch}; creates its stream if need be. Idempotent.
-     *
-     * @param quorum decides when an entry is durable on enough copies
-     * @return completes when the stream is there; fails with the engine's exception
-     */
+    /** Opens the writer of a segment that has no other replicas. */
     public CompletionStage<Void> openSegment(
             StoredSegment segment, long epoch, DurableQuorum quorum) {
         return openSegment(segment, epoch, quorum, ReplicaFeed.NONE);
     }
 
     /**
-     * As {@link #openSegment(StoredSegment, long, DurableQuorum)}, for a segment with other
-     * replicas.
+     * Makes a segment writable under {@code epoch}, and fails if that epoch is retired. The first
+     * append creates the stream, so this works on a full disk too. Idempotent.
      *
+     * @param quorum decides when an entry is durable on enough copies
      * @param feed gets what is written
      */
     public CompletionStage<Void> openSegment(
             StoredSegment segment, long epoch, DurableQuorum quorum, ReplicaFeed feed) {
-        return onWorker(
-                () -> {
-                    wal.create(streamOf(segment));
-                    writers.computeIfAbsent(segment, s -> newWriter(s, epoch, quorum, feed));
-                    return null;
-                });
+        Runnable open =
+                () -> writers.computeIfAbsent(segment, s -> newWriter(s, epoch, quorum, feed));
+        return CompletableFuture.runAsync(() -> history.open(segment, epoch, open), Runnable::run);
+    }
+
+    /** Ensures that no writer is opened under that epoch from now on. */
+    public void retire(StoredSegment segment, long epoch) {
+        history.retire(segment.topic(), epoch);
     }
 
     /** A leader never resumes a segment, so that an empty one is all there can be. */
     private SegmentWriter newWriter(
             StoredSegment segment, long epoch, DurableQuorum quorum, ReplicaFeed feed) {
-        String stream = streamOf(segment);
-        if (wal.endOffset(stream) > 0) {
+        if (replicas.count(segment) > 0) {
             throw new IllegalStateException(
-                    "expected an empty segment, found %d entries in %s"
-                            .formatted(wal.endOffset(stream), stream));
+                    "expected an empty segment, found entries in " + segment);
         }
         return new SegmentWriter(
                 segment,
-                stream,
+                streamOf(segment),
                 epoch,
                 new ProducerTable(),
                 wal,
@@ -427,7 +416,9 @@ public final class SegmentStore {
      * node holds its lease, and has not begun to hand it over. Ask after reading the end.
      */
     public boolean isTopicEnd(StoredSegment segment, long epoch) {
-        return !isStopped(segment) && lease.mayWrite(segment.id(), epoch);
+        return !isStopped(segment)
+                && !history.isRetired(segment.topic(), epoch)
+                && lease.mayWrite(segment.id(), epoch);
     }
 
     /**
@@ -463,7 +454,11 @@ public final class SegmentStore {
 
     /** The numbers of readable entries of the segments that are open here. */
     public LongSummaryStatistics openCounts() {
-        return writers.values().stream().mapToLong(SegmentWriter::ackedCount).summaryStatistics();
+        LongStream idle =
+                LongStream.generate(() -> 0).limit(Math.max(0, demand.ledCount() - writers.size()));
+        return LongStream.concat(
+                        writers.values().stream().mapToLong(SegmentWriter::ackedCount), idle)
+                .summaryStatistics();
     }
 
     /**
@@ -568,32 +563,31 @@ public final class SegmentStore {
     }
 
     /**
-     * Removes every segment and the cursor of a topic from this node, after the writes in flight
+     * Removes all segments and cursors of these topics from this node, after the writes in flight
      * have their outcome. Idempotent.
      */
-    public CompletionStage<Void> deleteTopic(StoredTopic topic) {
+    public CompletionStage<Void> deleteTopics(Set<StoredTopic> topics) {
         return CompletableFuture.allOf(
                         writers.entrySet().stream()
-                                .filter(open -> open.getKey().topic().equals(topic))
+                                .filter(open -> topics.contains(open.getKey().topic()))
                                 .map(open -> open.getValue().abandon())
                                 .toArray(CompletableFuture[]::new))
-                .thenCompose(quiet -> onWorker(() -> deleteStreams(topic)));
+                .thenRunAsync(() -> deleteStreams(topics), workers);
     }
 
-    private Void deleteStreams(StoredTopic topic) {
-        writers.keySet().removeIf(segment -> segment.topic().equals(topic));
-        cursors.forget(topic);
-        replicas.forget(topic);
-        sizes.forget(topic);
-        for (String stream : wal.topics()) {
-            if (SegmentStreams.topicOf(stream).filter(topic::equals).isPresent()) {
-                wal.delete(stream);
-            }
+    private void deleteStreams(Set<StoredTopic> topics) {
+        writers.keySet().removeIf(segment -> topics.contains(segment.topic()));
+        for (StoredTopic topic : topics) {
+            cursors.forget(topic);
+            history.forget(topic);
+            replicas.forget(topic);
         }
-        return null;
+        sizes.forget(topics);
+        HeldStreams.delete(wal, topics);
     }
 
-    private <T> CompletionStage<T> onWorker(Supplier<T> work) {
+    /** Runs work that may block or take long, such as listing {@link #topics}. */
+    public <T> CompletionStage<T> onWorker(Supplier<T> work) {
         return CompletableFuture.supplyAsync(work, workers);
     }
 }

@@ -126,7 +126,7 @@ final class SegmentWriter {
         this.whenAcked = whenAcked;
         this.listeners = new Listeners(segment);
         this.exemptWrites = exemptWritesOf(segment.topic().name());
-        this.nextOffset = wal.endOffset(stream);
+        this.nextOffset = wal.exists(stream) ? wal.endOffset(stream) : 0;
         this.written.set(nextOffset);
         this.acked.set(nextOffset);
     }
@@ -481,6 +481,10 @@ final class SegmentWriter {
     /** The other replicas get the entries, with the same time, while this one syncs them. */
     private CompletionStage<Long> append(WriteBatch write, boolean mayWait) {
         try {
+            if (!mayWait && nextOffset == 0 && !wal.exists(stream)) {
+                // The first append creates the stream, which may block.
+                return null;
+            }
             List<ByteBuffer> entries = write.entries();
             Instant now = Instant.ofEpochMilli(clock.latestMillis());
             CompletionStage<Long> stored =

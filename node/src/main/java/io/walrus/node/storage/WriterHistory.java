@@ -1,7 +1,6 @@
 package io.walrus.node.storage;
 
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -51,7 +50,7 @@ final class WriterHistory {
         return segment.number() <= byTopic.getOrDefault(segment.topic(), NOTHING).openedSegment();
     }
 
-    Set<StoredTopic> topics() {
-        return byTopic.keySet();
+    void forget(StoredTopic topic) {
+        byTopic.remove(topic);
     }
 }

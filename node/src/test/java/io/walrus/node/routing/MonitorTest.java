@@ -12,6 +12,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RemoveNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.OpenStore;
@@ -25,6 +26,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,6 +88,7 @@ class MonitorTest {
         WeakReference<String> name = writtenUnderANameOfItsOwn();
         long id = metadata.view().topic("events").orElseThrow().id();
         metadata.apply(new DeleteTopic("events", id));
+        node.maintenance.onChange(new ViewChange(metadata.view(), Optional.of(Set.of("events"))));
         node.maintenance.monitor();
         await().until(
                         () -> {

@@ -9,9 +9,9 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
@@ -64,21 +64,20 @@ class RemovedSegmentsTest {
                         replicas,
                         () -> Set.of(1),
                         new Stalls(new SystemScheduler("test-timer")));
-        var reconciler =
-                new SegmentReconciler(
-                        SELF,
-                        open.store(),
-                        rollover,
-                        replicas,
-                        changed -> {},
-                        new Stalls(new ManualScheduler()));
-        reconciler.onChange(ViewChange.whole(metadata.view()));
         for (int number = 1; number <= FIRST_LEFT; number++) {
             TopicMetadata topic = metadata.view().topic("logs").orElseThrow();
+            open.store()
+                    .openSegment(
+                            StoredSegment.of(topic, number),
+                            topic.epoch(),
+                            DurableQuorum.of(1, List.of(1), 1));
             open.append(StoredSegment.of(topic, number), "entry");
             rollover.start(new SegmentId("logs", number)).toCompletableFuture().join();
-            reconciler.onChange(ViewChange.whole(metadata.view()));
         }
+        TopicMetadata topic = metadata.view().topic("logs").orElseThrow();
+        StoredSegment last = StoredSegment.of(topic, FIRST_LEFT + 1);
+        open.store().openSegment(last, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
+        open.append(last, "entry");
         assertThat(numbers()).containsExactly(1, 2, 3, 4);
     }
 
@@ -153,7 +152,8 @@ class RemovedSegmentsTest {
 
     /** As a node makes them at its start. */
     private RemovedSegments removedSegments() {
-        var removed = new RemovedSegments(open.store(), new OneReplica(open.store()));
+        var removed =
+                new RemovedSegments(open.store(), new OneReplica(open.store()), System::nanoTime);
         removed.onChange(ViewChange.whole(metadata.view()));
         return removed;
     }

@@ -10,11 +10,11 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,7 +33,7 @@ class SegmentReconcilerTest {
     @TempDir private Path dir;
 
     private final FakeMetadata metadata = new FakeMetadata();
-    private final List<String> changed = new ArrayList<>();
+
     private OpenStore open;
     private SegmentReconciler reconciler;
 
@@ -54,13 +54,17 @@ class SegmentReconcilerTest {
                         () -> Set.of(1),
                         new Stalls(new SystemScheduler("test-timer")));
         reconciler =
-                new SegmentReconciler(
-                        SELF,
-                        open.store(),
-                        rollover,
-                        replicas,
-                        changed::add,
-                        new Stalls(new ManualScheduler()));
+                new SegmentReconciler(SELF, open.store(), rollover, replicas, System::nanoTime);
+        open.store()
+                .onDemand(
+                        new SegmentOpener(
+                                SELF,
+                                metadata,
+                                open.store(),
+                                rollover,
+                                replicas,
+                                reconciler,
+                                topic -> false));
         assertThat(reconciler.onChange(ViewChange.whole(metadata.view()))).isTrue();
     }
 
@@ -83,20 +87,49 @@ class SegmentReconcilerTest {
     }
 
     @Test
-    void aTopicThatIsNamedIsOpenedAndNoOther() {
+    void newTopicHasNoWriterAndNoStream() {
         create("a");
-        create("b");
+
         assertThat(told("a")).isFalse();
-        assertThat(changed).containsExactly("a");
-        assertThat(told()).isFalse();
-        reconciler.onChange(ViewChange.whole(metadata.view()));
-        assertThat(changed).containsExactly("a", "b");
+
+        assertThat(open.store().isWritable(firstOf("a"))).isFalse();
+        assertThat(open.store().topics()).isEmpty();
+        assertThat(open.store().openCounts().getCount()).isEqualTo(1);
+    }
+
+    @Test
+    void streamThatReappearsAfterTheDeletionIsDroppedAgain() {
+        create("a");
+        told("a");
+        StoredSegment gone = firstOf("a");
+        delete("a");
+        told("a");
+        open.store()
+                .replicas()
+                .store(gone, 0, List.of(ByteBuffer.allocate(8)), Instant.EPOCH)
+                .toCompletableFuture()
+                .join();
+        assertThat(open.store().topics()).contains(gone.topic());
+
+        reconciler.ticker().tick();
+
+        assertThat(open.store().topics()).isEmpty();
+    }
+
+    private StoredSegment firstOf(String topic) {
+        return StoredSegment.of(metadata.view().topic(topic).orElseThrow(), 1);
+    }
+
+    private void write(String topic) {
+        open.store().ensureWritable(firstOf(topic)).toCompletableFuture().join();
+        open.append(firstOf(topic), "entry");
     }
 
     @Test
     void aTopicThatIsGoneIsDropped() {
         create("a");
         told("a");
+        write("a");
         StoredTopic gone = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         assertThat(open.store().topics()).contains(gone);
         delete("a");
@@ -108,10 +141,12 @@ class SegmentReconcilerTest {
     void theNextLifeOfATopicIsOpenedWhereTheEarlierOneIsDropped() {
         create("a");
         told("a");
+        write("a");
         StoredTopic gone = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         delete("a");
         create("a");
         assertThat(told("a")).isTrue();
+        write("a");
         StoredTopic next = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         assertThat(open.store().topics()).contains(next).doesNotContain(gone);
     }

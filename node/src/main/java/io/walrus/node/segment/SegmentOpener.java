@@ -1,0 +1,146 @@
+package io.walrus.node.segment;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.UseSegment;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.storage.DurableQuorum;
+import io.walrus.node.storage.SegmentDemand;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.ErrorCode;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/**
+ * Opens the writer and the replica set of a segment that this node leads, when the first append or
+ * the first move of the shared cursor needs them. Until then, the segment exists only in the
+ * metadata.
+ *
+ * <p>The cluster moves an unused segment to another leader without asking its replicas. Such a
+ * segment is therefore opened only after this node's view shows that it is no longer unused.
+ * Thread-safe; nothing blocks.
+ */
+public final class SegmentOpener implements SegmentDemand {
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final Rollover rollover;
+    private final Replicas replicas;
+    private final SegmentReconciler reconciler;
+    private final Predicate<String> isAwaited;
+    private final Map<StoredSegment, CompletableFuture<Void>> opening = new ConcurrentHashMap<>();
+
+    /**
+     * @param isAwaited whether requests are waiting for a topic on this node
+     */
+    public SegmentOpener(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            Rollover rollover,
+            Replicas replicas,
+            SegmentReconciler reconciler,
+            Predicate<String> isAwaited) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.rollover = rollover;
+        this.replicas = replicas;
+        this.reconciler = reconciler;
+        this.isAwaited = isAwaited;
+    }
+
+    @Override
+    public CompletionStage<Void> open(StoredSegment segment) {
+        var mine = new CompletableFuture<Void>();
+        CompletableFuture<Void> first = opening.putIfAbsent(segment, mine);
+        if (first != null) {
+            return first;
+        }
+        CompletableFuture.completedStage(segment)
+                .thenCompose(this::use)
+                .thenCompose(used -> openWriter(segment))
+                .whenComplete(
+                        (done, failure) -> {
+                            opening.remove(segment, mine);
+                            if (failure == null) {
+                                mine.complete(null);
+                            } else {
+                                mine.completeExceptionally(failure);
+                            }
+                        });
+        return mine;
+    }
+
+    /** Whatever the outcome is, only the view decides whether the writer may be opened. */
+    private CompletionStage<?> use(StoredSegment segment) {
+        SegmentMetadata known = requireLed(segment);
+        return known.isUnused()
+                ? metadata.propose(new UseSegment(segment.id(), known.epoch()))
+                : CompletableFuture.completedStage(null);
+    }
+
+    private CompletionStage<Void> openWriter(StoredSegment segment) {
+        if (store.wasOpened(segment)) {
+            return CompletableFuture.completedStage(null);
+        }
+        SegmentMetadata known = requireLed(segment);
+        if (known.isUnused()) {
+            throw new RefusedException(
+                    ErrorCode.NO_LEADER,
+                    "the cluster has not opened " + segment + " yet; try again");
+        }
+        var quorum = DurableQuorum.of(self.nodeId(), known.replicas(), known.ackQuorum());
+        return store.openSegment(
+                        segment, known.epoch(), quorum, replicas.open(segment, known, quorum))
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                // The next attempt has its own quorum, to which the replicas must
+                                // report.
+                                replicas.close(segment);
+                            }
+                            if (led(segment).isEmpty()) {
+                                reconciler.openedLate(segment, metadata.view());
+                            } else if (failure != null) {
+                                // The stream is unusable, or the segment is already being rolled
+                                // over.
+                                rollover.start(segment);
+                            }
+                        });
+    }
+
+    private SegmentMetadata requireLed(StoredSegment segment) {
+        Optional<SegmentMetadata> known = led(segment);
+        if (known.isEmpty()) {
+            rollover.hurry(segment.topic().name());
+            throw new RefusedException(
+                    ErrorCode.NO_LEADER,
+                    "node %d is not currently the leader of %s; try again"
+                            .formatted(self.nodeId(), segment));
+        }
+        return known.get();
+    }
+
+    private Optional<SegmentMetadata> led(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .filter(known -> known.state() == SegmentState.OPEN && self.opened(known));
+    }
+
+    @Override
+    public boolean isAwaited(String topic) {
+        return isAwaited.test(topic);
+    }
+
+    @Override
+    public int ledCount() {
+        return reconciler.ledCount();
+    }
+}
