@@ -91,7 +91,7 @@ final class EntryFinder {
     }
 
     private OptionalLong findNow(String stream, ProducerSequence mark) {
-        if (!wal.isSealed(stream)) {
+        if (!wal.exists(stream) || !wal.isSealed(stream)) {
             throw new SegmentStateException(
                     "expected a sealed segment, but " + stream + " is open");
         }
