@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.UseSegment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,7 +34,8 @@ public record RecoveryPlan(
 
     /** Returns the plan for the last state that the survivor knows. A pure function. */
     public static RecoveryPlan of(
-            ClusterMetadata last, int nodeId, String storeId, String newClusterId) {
+            ClusterMetadata stored, int nodeId, String storeId, String newClusterId) {
+        ClusterMetadata last = withAllSegmentsUsed(stored);
         TreeMap<Integer, NodeMetadata> kept = new TreeMap<>();
         List<NodeMetadata> removed = new ArrayList<>();
         for (NodeMetadata node : last.nodes().values()) {
@@ -70,5 +72,22 @@ public record RecoveryPlan(
                         last.featureLevel(),
                         last.retention());
         return new RecoveryPlan(recovered, removed, missing, unsealed);
+    }
+
+    /** The survivor may have received entries of a segment before it learned of its first use. */
+    private static ClusterMetadata withAllSegmentsUsed(ClusterMetadata stored) {
+        ClusterMetadata state = stored;
+        for (TopicMetadata topic : stored.topics().values()) {
+            SegmentMetadata last = topic.lastSegment();
+            if (last.isUnused()) {
+                state =
+                        state.apply(
+                                        new UseSegment(
+                                                new SegmentId(topic.name(), last.number()),
+                                                last.epoch()))
+                                .next();
+            }
+        }
+        return state;
     }
 }

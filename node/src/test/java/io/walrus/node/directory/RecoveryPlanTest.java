@@ -3,6 +3,7 @@ package io.walrus.node.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.MetadataCommand.DrainNode;
@@ -12,6 +13,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class RecoveryPlanTest {
@@ -39,6 +41,32 @@ class RecoveryPlanTest {
         assertThat(plan.recovered().nodes().values()).containsExactly(node(1));
         assertThat(plan.recovered().draining()).isEmpty();
         assertThat(plan.recovered().topics()).isEqualTo(last.topics());
+    }
+
+    @Test
+    void unusedSegmentIsRecoveredAsOneThatMayHaveEntries() {
+        ClusterMetadata last = ClusterMetadata.EMPTY;
+        for (MetadataCommand command :
+                List.of(
+                        new FoundCluster("old", 1, 1),
+                        new RegisterNode(node(1), ""),
+                        new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES),
+                        new CreateTopic("a", Placement.single(1)))) {
+            last = last.apply(command).next();
+        }
+        long epoch = last.topic("a").orElseThrow().epoch();
+        last =
+                last.apply(
+                                new MetadataCommand.BeginSeal(
+                                        new SegmentId("a", 1),
+                                        epoch,
+                                        Optional.of(Placement.single(1))))
+                        .next();
+        assertThat(last.topic("a").orElseThrow().lastSegment().isUnused()).isTrue();
+
+        RecoveryPlan plan = RecoveryPlan.of(last, 1, "store-1", "new");
+
+        assertThat(plan.recovered().topic("a").orElseThrow().lastSegment().isUnused()).isFalse();
     }
 
     private static NodeMetadata node(int id) {
