@@ -180,7 +180,8 @@ public final class Maintenance {
         copies.monitor().onChange(change);
         change.topics()
                 .ifPresentOrElse(
-                        some -> some.forEach(requests.longPolls()::lookAgain), () -> requests.longPolls().lookAgain());
+                        some -> some.forEach(requests.longPolls()::lookAgain),
+                        () -> requests.longPolls().lookAgain());
         requests.appends().onChange(change);
         requests.handlers().waiting().onChange(change);
         requests.recordReads().wake(change);
