@@ -2,8 +2,10 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -50,11 +52,17 @@ public interface CommandTransport {
     }
 
     /**
-     * Sends a WAIT, TAKE or TAKER that identifies its topic by id. The default implementation waits
-     * through one of the other overloads, without the ids, so it does not detect a deletion during
-     * the wait. For a TAKER, it just calls {@link #send}.
+     * Sends a WAIT, WAITANY, TAKE or TAKER that identifies its topic by id. The default
+     * implementation waits through one of the other overloads, without the ids, so it does not
+     * detect a deletion during the wait. For a TAKER, it just calls {@link #send}, and it refuses a
+     * WAITANY as unsupported.
      */
     default Future<Reply> sendApart(PinnedCommand command) {
+        if (command.request() instanceof RecordCommand.WaitAny) {
+            return Future.succeededFuture(
+                    new Reply.Err(
+                            ErrorCode.UNSUPPORTED, "this transport does not support WAITANY"));
+        }
         if (command.request() instanceof GroupCommand.Take take) {
             return send(new PinnedCommand(
                             command.topicId(), command.groupId(), take.withoutWaiting()))

@@ -4,10 +4,16 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * topic gains meanwhile.
  *
  * <p>A request that waits for entries occupies a connection, so only a few partitions wait at a
- * time. The others are polled at their end, at growing intervals. Each partition retries its own
- * failures, so that it does not hold up the rest. This class is confined to the reader's context.
+ * time. The others are polled at their end, at growing intervals, until they are idle. The idle
+ * ones then share one WAITANY. Each partition retries its own failures, so that it does not hold up
+ * the rest. This class is confined to the reader's context.
  */
 final class MergedReads {
 
@@ -25,6 +32,15 @@ final class MergedReads {
     private static final int BATCHES_MAX = 8;
 
     private static final int WAITS_MAX = LongPollConnections.IDLE_MAX;
+
+    /** A partition is idle after this many empty polls in a row. */
+    private static final int IDLE_POLLS = 8;
+
+    /** Partitions that become idle during a WAITANY are polled until it ends. */
+    private static final int SHARED_WAIT_MILLIS = 5_000;
+
+    private static final long RECHECK_MILLIS =
+            TimeUnit.NANOSECONDS.toMillis(Incarnations.RECHECK_NANOS);
 
     private static final class Turn {
         final PartitionReader reader;
@@ -46,6 +62,13 @@ final class MergedReads {
 
     private final Queue<Turn> due = new ArrayDeque<>();
     private final Queue<Turn> ready = new ArrayDeque<>();
+
+    /** The partitions of the WAITANY that is in flight or about to be sent. */
+    private final List<Turn> idle = new ArrayList<>();
+
+    /** False while a WAITANY is in flight, and for a while after one has failed. */
+    private boolean acceptsIdle = true;
+
     private @Nullable Promise<List<Entry>> pulling;
     private int reads;
     private int waits;
@@ -143,6 +166,13 @@ final class MergedReads {
             finished++;
         } else if (waits < WAITS_MAX && turn.reader.canWait()) {
             read(turn, true);
+        } else if (turn.emptyPolls >= IDLE_POLLS
+                && acceptsIdle
+                && idle.size() < RecordCommand.WaitAny.PLACES_MAX) {
+            idle.add(turn);
+            if (idle.size() == 1) {
+                waitForIdleSoon();
+            }
         } else {
             // One millisecond for each partition keeps an idle reader below 1,000 polls a second.
             long millis = policy.pollMillis(turn.emptyPolls);
@@ -151,6 +181,59 @@ final class MergedReads {
                     turn,
                     turn.emptyPolls < Integer.SIZE ? millis : Math.max(millis, partitions.size()));
         }
+    }
+
+    /**
+     * Pauses as a poll would, so that other partitions join and a trickle of entries stays cheap.
+     */
+    private void waitForIdleSoon() {
+        Contexts.after(
+                context,
+                policy.pollMillis(Integer.SIZE),
+                () -> {
+                    if (!stream.isStopped()) {
+                        acceptsIdle = false;
+                        partitions
+                                .get(0)
+                                .waitForAny(
+                                        SHARED_WAIT_MILLIS,
+                                        idle.stream()
+                                                .map(turn -> turn.reader.awaitedPlace())
+                                                .toList())
+                                .map(
+                                        reply ->
+                                                reply instanceof Reply.Json json
+                                                        ? new JsonArray(json.text())
+                                                        : null)
+                                .onComplete(
+                                        found ->
+                                                Contexts.post(
+                                                        context,
+                                                        () -> onSharedWait(found.result())));
+                    }
+                });
+    }
+
+    /**
+     * @param found the partitions to read; null if the request has failed or is not supported
+     */
+    private void onSharedWait(@Nullable JsonArray found) {
+        for (Iterator<Turn> turns = idle.iterator(); turns.hasNext(); ) {
+            Turn turn = turns.next();
+            if (found == null || found.contains(turn.reader.index())) {
+                turns.remove();
+                due.add(turn);
+            }
+        }
+        if (found == null) {
+            Contexts.after(context, RECHECK_MILLIS, () -> acceptsIdle = true);
+        } else {
+            acceptsIdle = true;
+        }
+        if (!idle.isEmpty()) {
+            waitForIdleSoon();
+        }
+        advance();
     }
 
     private void retryOrFail(Turn turn, Throwable failure) {

@@ -3,7 +3,12 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class PartitionReader {
 
     private final PinnedTransport transport;
+    private final Partition partition;
     private final BatchSource source;
     private final TopicReaderOptions options;
     private final Supplier<@Nullable Handler<Long>> missedHandler;
@@ -36,6 +42,7 @@ final class PartitionReader {
             Supplier<@Nullable Handler<Long>> missedHandler) {
         var client = new VerbClient(vertx, transport);
         this.transport = transport;
+        this.partition = Partition.of(name);
         this.source = new BatchSource(client, name, options.getReadBytesMax());
         this.options = options;
         this.missedHandler = missedHandler;
@@ -104,6 +111,21 @@ final class PartitionReader {
     /** Returns the number of partitions of the topic that this reader belongs to. */
     Future<Integer> partitions() {
         return source.partitions();
+    }
+
+    /** Sends a WAITANY. Call it on the reader of partition 0, which has the topic's id. */
+    Future<Reply> waitForAny(int millis, List<Buffer> places) {
+        return transport.waitForAny(new RecordCommand.WaitAny(partition.topic(), millis, places));
+    }
+
+    int index() {
+        return partition.index();
+    }
+
+    /** Returns the place of the next entry for a WAITANY. The reader must be started. */
+    Buffer awaitedPlace() {
+        Place place = Objects.requireNonNull(next);
+        return RecordCommand.WaitAny.place(index(), place.segment(), place.offset());
     }
 
     @Nullable ReaderCursor cursor() {

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 
 /**
@@ -77,6 +78,11 @@ final class PinnedTransport implements CommandTransport {
                 ids,
                 () -> transport.sendApart(ids.pin(wait), ids.pin(read)),
                 () -> transport.sendApart(wait, read));
+    }
+
+    /** Waits in several partitions. A server that knows WAITANY also knows the prefix. */
+    Future<Reply> waitForAny(RecordCommand.WaitAny wait) {
+        return transport.sendApart(new PinnedCommand(ids.topicId(), 0, wait));
     }
 
     /** Replaces the ids of both requests with those of the reader's topic. */

@@ -110,6 +110,58 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /**
+     * Waits like {@link Command.Wait} in several partitions of a topic, and returns a JSON array of
+     * the partitions that should be read. The array is empty at the timeout.
+     *
+     * @param entries one {@linkplain #place encoded place} for each partition
+     */
+    record WaitAny(String topic, int waitMillis, List<Buffer> entries) implements RecordCommand {
+
+        /** The maximum number of places in one request. */
+        public static final int PLACES_MAX = 128;
+
+        private static final int PLACE_BYTES = 16;
+
+        public WaitAny {
+            TopicName.check(topic);
+            Range.timeout(waitMillis);
+            entries = List.copyOf(entries);
+            if (entries.isEmpty() || entries.size() > PLACES_MAX) {
+                throw new IllegalArgumentException(
+                        "expected 1 to %d places, got %d".formatted(PLACES_MAX, entries.size()));
+            }
+            for (Buffer place : entries) {
+                if (place.length() != PLACE_BYTES) {
+                    throw new IllegalArgumentException(
+                            "a place must have %d bytes, got %d"
+                                    .formatted(PLACE_BYTES, place.length()));
+                }
+                Range.segment(place.getIntLE(4));
+                Range.offset(place.getLongLE(8));
+            }
+        }
+
+        /** Encodes a place as {@code [i32 partition][i32 segment][i64 offset]}, little-endian. */
+        public static Buffer place(int partition, int segment, long offset) {
+            return Buffer.buffer(PLACE_BYTES)
+                    .appendIntLE(partition)
+                    .appendIntLE(segment)
+                    .appendLongLE(offset);
+        }
+
+        /** Returns the partition of the place at an index. */
+        public int partition(int index) {
+            return entries.get(index).getIntLE(0);
+        }
+
+        /** Returns the WAIT for the place at an index, given the name of its partition. */
+        public Command.Wait waitAt(int index, String partition) {
+            Buffer place = entries.get(index);
+            return new Command.Wait(partition, place.getIntLE(4), place.getLongLE(8), waitMillis);
+        }
+    }
+
     /** Returns the latest numbered appends of each producer in a sealed segment. Used by nodes. */
     record Producers(String topic, int segment) implements RecordCommand {
         public Producers {

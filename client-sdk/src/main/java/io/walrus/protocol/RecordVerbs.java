@@ -132,5 +132,16 @@ final class RecordVerbs {
                     in -> new RecordCommand.Producers(in.name(), in.integer()),
                     (producers, out) -> out.number(producers.segment()));
 
+    static final VerbRow<RecordCommand.WaitAny> WAITANY =
+            new VerbRow<>(
+                    RecordCommand.WaitAny.class,
+                    Effect.NONE,
+                    Group.CHANGE,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "WAITANY <topic> <timeoutMillis> <count> <entries>",
+                    in -> new RecordCommand.WaitAny(in.name(), in.integer(), in.entries()),
+                    (wait, out) -> out.number(wait.waitMillis()).entries(wait.entries()));
+
     private RecordVerbs() {}
 }

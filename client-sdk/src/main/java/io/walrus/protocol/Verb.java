@@ -414,7 +414,9 @@ public enum Verb {
     COMMITS(RecordVerbs.COMMITS),
     PRODS(RecordVerbs.PRODS),
 
-    BULK(ReplicaVerbs.BULK);
+    BULK(ReplicaVerbs.BULK),
+
+    WAITANY(RecordVerbs.WAITANY);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

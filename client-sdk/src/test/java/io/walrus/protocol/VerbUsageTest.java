@@ -30,7 +30,7 @@ class VerbUsageTest {
         return switch (argument) {
             case "topic", "name", "group", "payload", "token" -> Wire.latin("orders");
             case "deadLetters" -> Wire.latin("orders.dead");
-            case "entries" -> row(Wire.latin("an entry"));
+            case "entries" -> row(Wire.latin("a 16-byte entry."));
             case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count" -> Wire.latin("1");

@@ -42,8 +42,13 @@ final class LeaderWatches {
      * @return false if such an entry may not be reported
      */
     boolean watch(int node, String topic, int segment, long offset) {
+        return watch(node, topic, segment, offset, WATCHES_MAX);
+    }
+
+    /** Likewise, but starts no watch while this many are running. */
+    boolean watch(int node, String topic, int segment, long offset, int watchesMax) {
         var watch = new Watch(node, topic, segment);
-        boolean isFull = watches.size() >= WATCHES_MAX;
+        boolean isFull = watches.size() >= watchesMax;
         Long running = isFull ? watches.get(watch) : watches.putIfAbsent(watch, offset);
         if (isFull || running != null) {
             return running != null && running <= offset;

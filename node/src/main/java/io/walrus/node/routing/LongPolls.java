@@ -296,7 +296,8 @@ final class LongPolls {
                                                     nodeId,
                                                     wait.topic(),
                                                     wait.segment(),
-                                                    wait.offset()));
+                                                    wait.offset(),
+                                                    poll.watchesMax()));
                             return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
                                     ? unknown(err.message())
                                     : reply;
@@ -344,6 +345,13 @@ final class LongPolls {
                             ? deadlineNanos
                             : Math.max(request.deadlineNanos() - nowNanos, waitNanos + LEADER_NANOS)
                                     + nowNanos;
+        }
+
+        /** The idle partitions of a WAITANY leave half of the watches to other consumers. */
+        int watchesMax() {
+            return request.isConnected() instanceof AnyPartitionWait
+                    ? LeaderWatches.WATCHES_MAX / 2
+                    : LeaderWatches.WATCHES_MAX;
         }
 
         void look() {

@@ -108,6 +108,11 @@ final class RequestHandlers {
         on(Command.Skip.class, shared::skip);
         on(Command.Wait.class, (topic, wait, request) -> longPolls.add(topic, wait, request));
 
+        on(
+                RecordCommand.WaitAny.class,
+                (topic, it, request) ->
+                        request.answer().accept(AnyPartitionWait.refusal(it.topic())));
+
         var named = new NamedCursors(metadata, bounds);
         on(Command.Cursor.class, (topic, it, request) -> named.position(topic, it, to(request)));
         on(Command.Cursors.class, (topic, it, request) -> named.all(topic, to(request)));

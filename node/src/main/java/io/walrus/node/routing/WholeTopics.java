@@ -10,6 +10,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,6 +60,8 @@ final class WholeTopics {
             take(command, partitions, isConnected, answer);
         } else if (command instanceof Command.Wait wait && wait.isAtSharedCursor()) {
             waitForAny(wait, partitions, isConnected, answer);
+        } else if (command instanceof RecordCommand.WaitAny wait) {
+            new AnyPartitionWait(isConnected, answer).start(wait, partitions, router);
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
         } else if (command instanceof Command.Roll) {
