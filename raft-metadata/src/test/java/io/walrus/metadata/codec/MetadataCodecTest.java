@@ -85,6 +85,44 @@ final class MetadataCodecTest {
     }
 
     @Test
+    void entryWithSeveralProposalsKeepsItsFormat() throws IOException {
+        var node = new NodeMetadata(3, "h:3", "h", 8080, "s3", 1);
+        List<Proposal> proposals =
+                List.of(
+                        new Proposal(
+                                new ProposalId(2, "s2", 9),
+                                new MetadataCommand.CreateTopic(
+                                        "a\nb", MetadataCommand.Placement.single(1))),
+                        new Proposal(
+                                new ProposalId(2, "s2", 10),
+                                new MetadataCommand.RegisterNode(node, "")));
+        try (InputStream golden = getClass().getResourceAsStream("/format-1/batch-level-7.jsonl")) {
+            byte[] bytes = golden.readAllBytes();
+            assertThat(codec.encodeProposals(proposals)).isEqualTo(bytes);
+            assertThat(codec.decodeProposals(bytes)).isEqualTo(proposals);
+            assertThat(codec.registrationsIn(bytes)).containsExactly(node);
+        }
+        assertThat(codec.encodeProposals(proposals.subList(0, 1)))
+                .isEqualTo(codec.encodeProposal(proposals.get(0)));
+    }
+
+    @Test
+    void topicWithAMissingOrUnknownFieldIsRefused() throws IOException {
+        try (InputStream released =
+                getClass().getResourceAsStream("/format-1/state-level-4.json")) {
+            String json = new String(released.readAllBytes(), StandardCharsets.UTF_8);
+            byte[] missing =
+                    json.replaceFirst("\"epoch\":\\d+,", "").getBytes(StandardCharsets.UTF_8);
+            byte[] unknown =
+                    json.replaceFirst("\"epoch\"", "\"era\"").getBytes(StandardCharsets.UTF_8);
+            assertThatThrownBy(() -> codec.decodeState(missing))
+                    .hasMessageContaining("expected the field epoch");
+            assertThatThrownBy(() -> codec.decodeState(unknown))
+                    .hasMessageContaining("unknown field era");
+        }
+    }
+
+    @Test
     void sealWithASizeKeepsItsFormatInTheLogAndInSnapshots() throws IOException {
         ClusterMetadata state = ClusterMetadata.EMPTY;
         for (MetadataCommand command :

@@ -97,6 +97,18 @@ final class ManyTopicsTest {
     }
 
     @Test
+    void clusterWithAnOldMemberKeepsItsLevel() {
+        try (Members members = Members.of(1, directory)) {
+            members.start(members.options(2).featureLevel(FeatureLevel.RECORDS));
+            RaftMetadata proposer = members.get(1);
+            Members.await(proposer.propose(new SetReplicas("", 0, 1)));
+            create(proposer, "many", FeatureLevel.MANY_TOPICS, 1);
+            create(proposer, "more", 1, 1);
+            assertThat(proposer.view().featureLevel()).isEqualTo(FeatureLevel.REPLICAS);
+        }
+    }
+
+    @Test
     void clusterThatNeverUsedReplicationKeepsItsLevel() {
         try (Members members = Members.of(1, directory)) {
             create(members.get(1), "many", FeatureLevel.MANY_TOPICS, 1);

@@ -208,7 +208,7 @@ public final class ClusterMember {
     void start() {
         new PortRpcServer(port, contacts::note).register();
         raftNode.start();
-        port.handle(PortNames.PROPOSE, this::proposed);
+        port.handleOnEventLoop(PortNames.PROPOSE, call -> executor.execute(() -> proposed(call)));
         port.handleOnEventLoop(PortNames.HEARTBEAT, heartbeats::received);
         port.handle(PortNames.EARLIER_LEADER, earlierLeaders::asked);
         port.handle(PortNames.IS_MEMBER, call -> executor.execute(() -> isMemberAsked(call)));
@@ -317,18 +317,12 @@ public final class ClusterMember {
         }
     }
 
-    /** Runs on a worker, so that decoding a large batch delays no lease. */
     private void proposed(IncomingCall call) {
-        List<Proposal> proposals = codec.decodeProposals(call.body());
-        executor.execute(() -> accept(call, proposals));
-    }
-
-    private void accept(IncomingCall call, List<Proposal> proposals) {
         if (!raftNode.isLeader()) {
             call.fail("not the leader");
             return;
         }
-        leader.accept(proposals)
+        leader.accept(codec.decodeProposals(call.body()))
                 .thenAccept(
                         outcomes -> call.reply(PortNames.PROPOSE, codec.encodeOutcomes(outcomes)));
     }

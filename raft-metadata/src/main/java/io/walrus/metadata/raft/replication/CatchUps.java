@@ -47,6 +47,7 @@ public final class CatchUps {
         return unasked;
     }
 
+    @SuppressWarnings("ReferenceEquality") // A future has only its identity.
     private void begin(CompletableFuture<Boolean> result) {
         if (result.isDone()) {
             return;
@@ -56,7 +57,7 @@ public final class CatchUps {
             return;
         }
         synchronized (this) {
-            if (result.equals(unasked)) {
+            if (result == unasked) {
                 unasked = null;
             }
         }

@@ -88,6 +88,7 @@ public final class CommitNotices {
     private void sendDue() {
         for (Notice notice : takeDue()) {
             AppendEntriesRequest heartbeat = notice.to().heartbeat;
+            port.policy().replicated(notice.to().raftName, heartbeat.getTerm(), 0, notice.index());
             byte[] body =
                     heartbeat.toBuilder()
                             .setPrevLogTerm(heartbeat.getTerm())
