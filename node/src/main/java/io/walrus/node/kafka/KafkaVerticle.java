@@ -42,6 +42,9 @@ final class KafkaVerticle extends VerticleBase {
     private final Set<KafkaConnection> connections = new HashSet<>();
     private volatile @Nullable NetServer server;
 
+    /** Runs only while there are connections. */
+    private long checkTimer;
+
     KafkaVerticle(Shared shared, int port, @Nullable ServerSSLOptions tls) {
         this.shared = shared;
         this.port = port;
@@ -50,9 +53,7 @@ final class KafkaVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        vertx.setPeriodic(
-                checkMillis(),
-                tick -> List.copyOf(connections).forEach(KafkaConnection::checkTime));
+
         NetServer created = vertx.createNetServer(serverOptions());
         return created.connectHandler(this::serve)
                 .exceptionHandler(this::onHandshakeFailure)
@@ -80,6 +81,12 @@ final class KafkaVerticle extends VerticleBase {
         ConnectionCounts counts = shared.counts();
         counts.opened();
         var connection = new KafkaConnection(socket, context, shared);
+        if (connections.isEmpty()) {
+            checkTimer =
+                    vertx.setPeriodic(
+                            checkMillis(),
+                            tick -> List.copyOf(connections).forEach(KafkaConnection::checkTime));
+        }
         connections.add(connection);
         socket.exceptionHandler(
                 failure -> {
@@ -90,6 +97,9 @@ final class KafkaVerticle extends VerticleBase {
                 closed -> {
                     counts.closed();
                     connections.remove(connection);
+                    if (connections.isEmpty()) {
+                        vertx.cancelTimer(checkTimer);
+                    }
                     connection.onClosed();
                 });
         if (counts.open() > shared.options().connectionsMax()) {

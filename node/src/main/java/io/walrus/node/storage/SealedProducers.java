@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SealedProducers {
 
-    private static final int CACHED_MAX = 1_024;
+    /** A failover seals a segment of every topic that the failed node led. */
+    private static final int CACHED_MAX = 32_768;
+
     private static final long CACHED_BYTES_MAX = 8 << 20;
 
     /** A copy may have more entries than the count that the cluster agreed on. */

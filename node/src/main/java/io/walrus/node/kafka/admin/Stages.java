@@ -22,7 +22,7 @@ import org.apache.kafka.common.requests.ApiError;
 final class Stages {
 
     /** The metadata service limits the number of pending proposals. */
-    private static final int CONCURRENT_MAX = 16;
+    private static final int CONCURRENT_MAX = 64;
 
     private Stages() {}
 
