@@ -65,7 +65,7 @@ public final class Maintenance {
 
     private final MetadataService metadata;
     private final PeerLinks peers;
-    private final Stalls stalls;
+
     private final Segments segments;
     private final Copies copies;
     private final Requests requests;
@@ -97,7 +97,7 @@ public final class Maintenance {
             Requests requests) {
         this.metadata = metadata;
         this.peers = peers;
-        this.stalls = stalls;
+
         this.segments = segments;
         this.copies = copies;
         this.requests = requests;
