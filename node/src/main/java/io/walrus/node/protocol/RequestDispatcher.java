@@ -59,7 +59,7 @@ final class RequestDispatcher {
     private volatile boolean isLeft;
 
     /**
-     * @param ownsBuffers whether payloads are slices of socket reads, which nobody else uses
+     * @param ownsBuffers whether payloads are slices of socket reads, which it may overwrite
      */
     RequestDispatcher(
             Context context,

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +93,30 @@ final class ReplicaWriterTest {
         assertThatThrownBy(() -> get(replicas.moveCursor(SEGMENT, new CursorPosition(4, 1))))
                 .hasMessageContaining("no longer accepts writes");
         assertThat(get(replicas.copy(SEGMENT, 1, bytes("b"), Instant.EPOCH))).isEqualTo(2);
+    }
+
+    @Test
+    void aDurableCursorRarelyNeedsAWorkerAndStopsAtTheFence(@TempDir Path other) {
+        var tasks = new AtomicInteger();
+        Executor workers =
+                task -> {
+                    tasks.incrementAndGet();
+                    task.run();
+                };
+        try (Wal durable = Wal.open(WalOptions.in(other).fsync(FsyncPolicy.each()))) {
+            var cursors = new CursorLogs(durable, workers);
+            var store = new ReplicaStore(durable, workers, cursors, segment -> {});
+            for (int offset = 1; offset <= 20; offset++) {
+                get(store.moveCursor(SEGMENT, new CursorPosition(1, offset)));
+            }
+            assertThat(tasks.get()).isLessThan(10);
+
+            get(store.fence(SEGMENT));
+            assertThatThrownBy(() -> get(store.moveCursor(SEGMENT, new CursorPosition(1, 21))))
+                    .hasMessageContaining("no longer accepts writes");
+            assertThat(CursorLog.open(durable, workers, SEGMENT.topic()).place())
+                    .isEqualTo(new CursorPosition(1, 20));
+        }
     }
 
     @Test
