@@ -206,8 +206,11 @@ final class ReplicaRepair {
         return CompletableFuture.completedStage(null);
     }
 
+    /** After a failure, only a few copies run until one has succeeded. */
     private synchronized Optional<Task> take() {
+        boolean isCautious = retryMillis > RETRY_MILLIS_MIN;
         if (isStopped
+                || (isCautious && running.size() >= FAILURES_MAX)
                 || failuresInARow >= FAILURES_MAX
                 || runningWeight >= SegmentCopier.WEIGHT_MAX) {
             return Optional.empty();

@@ -98,7 +98,7 @@ public final class Replication implements Replicas {
     /** Recovers, replaces and copies those segments of the topics that need it. */
     void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
         topics.forEach(damaged::examine);
-        topics.stream().filter(topic -> topic.openSegment().isEmpty()).forEach(recoveries::add);
+        topics.forEach(recoveries::add);
         repair.examine(view, topics);
     }
 
