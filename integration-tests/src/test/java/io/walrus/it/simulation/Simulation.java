@@ -54,7 +54,7 @@ final class Simulation {
         var simulation = new Simulation(time);
         time.note(simulation.cluster.setup.toString());
         try {
-            simulation.run();
+            simulation.run(seed % 3 != 0);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -71,10 +71,13 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run() {
+    private void run(boolean startsWithBatches) {
         var convergence = new Convergence(cluster);
         cluster.start();
         convergence.await();
+        if (startsWithBatches) {
+            cluster.consensus.useFeatureLevel(FeatureLevel.BATCHES);
+        }
         useOrdinaryTopic();
         if (time.chance(0.3)) {
             useManyQuietTopics();
@@ -142,8 +145,8 @@ final class Simulation {
     }
 
     /**
-     * A failure interrupts many segments at once, and finds others that were never used. The
-     * cluster moves to feature level 7 before or during the faults.
+     * A failure interrupts many segments at once, and finds others that were never used. A cluster
+     * below feature level 7 moves to it during the faults.
      */
     private void useManyQuietTopics() {
         List<TopicClients> quiet = new ArrayList<>();
@@ -160,7 +163,7 @@ final class Simulation {
         clients.repeat(400, () -> time.oneOf(quiet).get());
         clients.repeat(1_000, () -> time.oneOf(quiet).appendOnce());
         clients.repeat(3_000, () -> time.oneOf(quiet).roll());
-        time.afterMillis(time.chance(0.7) ? 0 : time.between(0, FAULT_MILLIS), this::useBatches);
+        time.afterMillis(time.between(0, FAULT_MILLIS), this::useBatches);
     }
 
     private void useBatches() {
