@@ -110,7 +110,7 @@ final class GroupTerm {
 
     /**
      * Completes when a TAKE may find an entry, when the term ends, or after about that time. It may
-     * complete although there is no entry.
+     * complete although nothing can be delivered.
      */
     CompletionStage<Void> awaitWork(int millisMax) {
         var first = new CompletableFuture<Void>();

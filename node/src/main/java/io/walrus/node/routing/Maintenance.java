@@ -29,10 +29,11 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of a node that no request triggers: it follows the metadata, retries what waits or has
- * failed, and periodically checks all topics. Nothing blocks.
+ * failed, and slowly sweeps the topics. Each part has a {@link Ticker}, which runs only while that
+ * part has pending work.
  *
- * <p>{@link #tick} and {@link #monitor} are called by one thread at a time. {@link #onChange} may
- * run beside them, on a thread of the metadata.
+ * <p>The tickers run on the scheduler's thread, and {@link #onChange} runs beside them on a thread
+ * of the metadata.
  */
 public final class Maintenance {
 
@@ -61,7 +62,7 @@ public final class Maintenance {
     private static final long SLOW_TICK_MILLIS = 500;
 
     /** How many topics one round of the monitor checks although they have not changed. */
-    static final int SWEPT_TOPICS_MAX = 256;
+    private static final int SWEPT_TOPICS_MAX = 256;
 
     private final MetadataService metadata;
     private final PeerLinks peers;
@@ -103,24 +104,16 @@ public final class Maintenance {
         this.requests = requests;
 
         ticks.add(requests.longPolls().ticker());
-
         ticks.add(requests.handlers().longTakes().ticker());
-
         ticks.add(requests.committedOffsets().ticker());
-
         ticks.add(requests.cursors().ticker());
-
         ticks.add(segments.rollover().ticker());
-
         ticks.add(copies.monitor().ticker());
         monitors.add(always(copies.monitor()::monitor));
 
         ticks.add(copies.unreplicated().ticker());
-
         ticks.add(segments.transfer().ticker());
-
         ticks.add(requests.appends().ticker());
-
         ticks.add(requests.handlers().waiting().ticker());
 
         monitors.add(segments.reconciler().ticker());
@@ -129,7 +122,7 @@ public final class Maintenance {
         slowTicks.add(segments.retention().surveyTicker());
         slowTicks.add(stalls.ticker());
 
-        monitors.add(always(this::checkAll));
+        monitors.add(always(this::checkDue));
     }
 
     private static Ticker always(Runnable work) {
@@ -207,11 +200,10 @@ public final class Maintenance {
     }
 
     /**
-     * Runs rarely, and checks all topics: rolls over full segments, applies retention, repairs
-     * replicas, removes the data of deleted topics, and disconnects nodes that have left the
-     * cluster.
+     * Sweeps some topics, applies retention and loads groups where that is due, and disconnects
+     * nodes that have left the cluster.
      */
-    private void checkAll() {
+    private void checkDue() {
         ClusterMetadata view = metadata.view();
         peers.keepOnly(view.nodes().values());
         if (!isStarted) {

@@ -6,8 +6,8 @@ import io.walrus.metadata.ReadRule;
  * Settings of the router.
  *
  * @param rpcTimeoutMillis how long a request may wait for a leader before it is refused
- * @param leaseSyncMillis the interval at which leases and waiting requests are checked
- * @param monitorMillis the interval at which all open segments are checked; at least 10
+ * @param leaseSyncMillis the interval at which pending work is retried
+ * @param monitorMillis the interval of retention and the other slow checks; at least 10
  * @param topicsMax this node creates no topic once the cluster has this many
  * @param reads the read rule of shared cursors whose topic has none
  */
