@@ -222,7 +222,9 @@ public final class AnyCommands {
                                 replicas(),
                                 Arbitraries.of(true, false))
                         .as(ChangeReplica::new);
-        return Arbitraries.oneOf(rollOver, begin, complete, replicated, change);
+        Arbitrary<MetadataCommand> use =
+                Combinators.combine(segments(), epochs()).as(UseSegment::new);
+        return Arbitraries.oneOf(rollOver, begin, complete, replicated, change, use);
     }
 
     private static Arbitrary<Replica> replicas() {

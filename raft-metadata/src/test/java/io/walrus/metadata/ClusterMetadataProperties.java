@@ -176,6 +176,10 @@ final class ClusterMetadataProperties {
                 }
                 SegmentMetadata then = now.get().segment(segment.number()).orElseThrow();
                 assertThat(then.epoch()).isGreaterThanOrEqualTo(segment.epoch());
+                if (then.isUnused()) {
+                    assertThat(segment.isUnused()).as("a used segment stays used").isTrue();
+                    continue;
+                }
                 assertThat(then.leaderNode()).isEqualTo(segment.leaderNode());
                 if (!segment.holders(before).isEmpty() && before.nodes().equals(after.nodes())) {
                     assertThat(then.holders(after)).as("who has " + then).isNotEmpty();
