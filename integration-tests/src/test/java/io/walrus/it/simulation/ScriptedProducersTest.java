@@ -248,7 +248,7 @@ final class ScriptedProducersTest {
                 script -> {
                     send(script, records(0, 0, 1));
                     Set<Long> counts = new HashSet<>();
-                    for (long nanos = 50_000; !counts.contains((long) count); nanos *= 2) {
+                    for (long nanos = 100; !counts.contains((long) count); nanos *= 4) {
                         roll(script);
                         int segment = topic(script).lastSegment().number();
                         Machine leader = script.replicas().get(0);
