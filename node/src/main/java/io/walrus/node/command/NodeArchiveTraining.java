@@ -8,6 +8,9 @@ import io.walrus.node.NodeOptions;
 import io.walrus.node.access.NewToken;
 import io.walrus.node.logging.LoggingBackend;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,11 +40,12 @@ final class NodeArchiveTraining {
     public static void main(String[] arguments) throws IOException {
         LoggingBackend.toStandardError();
         CliStreams streams = CliStreams.ofProcess(Map.of());
+        var silent =
+                new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         WalrusCommandLine.runOnly(
                 streams,
                 new String[] {"node", "--node-id", "1", "--print-config"},
-                NodeCommands.node(
-                        Map.of(), streams, System.out, System.err, (failure, options) -> ""));
+                NodeCommands.node(Map.of(), streams, silent, silent, (failure, options) -> ""));
         Vertx vertx = ProcessVertx.create(Duration.ofNanos(1));
         try {
             exercise(vertx, Path.of(arguments[1]));
