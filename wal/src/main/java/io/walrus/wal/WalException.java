@@ -95,6 +95,7 @@ public final class WalException extends RuntimeException {
      * @param position the byte position in that file, or -1 if there is no file
      * @param cause the cause, or {@code null} if there is none
      */
+    @SuppressWarnings("exports") // The annotation is needed only at compile time.
     public WalException(
             Kind kind, String message, Path file, long position, @Nullable Throwable cause) {
         super(file == null ? message : message + " (" + file + " at byte " + position + ")", cause);
