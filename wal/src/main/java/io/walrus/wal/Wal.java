@@ -555,9 +555,10 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Sets the number of topics above which new topics start in shared files; the default is 256.
-     * The first such topic raises the log to format 3, which earlier releases refuse to open. To
-     * prevent that, pass {@link Integer#MAX_VALUE} after each opening, before the first append.
+     * Lets new topics start in shared files once the log has more than this many, which makes
+     * thousands of small topics much cheaper. It applies until the log is closed; by default, no
+     * files are shared. The first shared topic raises the log to format 3, which earlier releases
+     * refuse to open.
      */
     public void shareFilesAbove(int topics) {
         engine.sharedLogs().shareAbove(topics);

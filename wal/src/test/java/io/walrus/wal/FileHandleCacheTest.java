@@ -222,7 +222,7 @@ final class FileHandleCacheTest {
                     }
                 };
         openUnsynced(Backend.FILE_CHANNEL, slowSyncs);
-        wal.shareFilesAbove(Integer.MAX_VALUE);
+
         var writer =
                 new Thread(
                         () ->

@@ -146,7 +146,7 @@ public final class SegmentStore {
                                 .observer(new ObservedEngine(observer, written))
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
-        wal.shareFilesAbove(Integer.MAX_VALUE);
+
         this.finder = new EntryFinder(wal, workers);
         this.cursors = new CursorLogs(wal, workers);
 

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The monitor is held while a shared log is created.
  */
 public final class SharedLogs {
-    /** Up to this many topics, a log keeps a format that earlier releases can open. */
-    public static final int TOPICS_DEFAULT = 256;
 
     /** The cleaner copies one file at a time, and needs that much space on a full disk. */
     public static final int FILE_BYTES_MAX = 16 << 20;
@@ -52,7 +50,7 @@ public final class SharedLogs {
     private final List<SharedLog> logs = new CopyOnWriteArrayList<>();
     private volatile @Nullable SharedLog plain;
     private volatile @Nullable SharedLog reserved;
-    private volatile int topicsMax = TOPICS_DEFAULT;
+    private volatile int topicsMax = Integer.MAX_VALUE;
 
     /**
      * @param context the context of the shared logs' own streams
