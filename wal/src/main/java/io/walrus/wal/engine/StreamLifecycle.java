@@ -387,10 +387,11 @@ public final class StreamLifecycle {
         return refusals;
     }
 
-    private static List<Stream> find(
+    private List<Stream> find(
             Collection<String> topics,
             Function<String, Stream> lookup,
             Map<String, WalException> refusals) {
+        engine.health().requireOpen();
         List<Stream> streams = new ArrayList<>();
         for (String topic : topics) {
             try {
