@@ -30,7 +30,7 @@ public final class Payloads {
      * @param roomBytes how many bytes in front of the payload the caller no longer needs
      */
     public static ByteBuffer inPlace(Buffer payload, int roomBytes) {
-        ByteBuf bytes = ((BufferInternal) payload).unwrap();
+        ByteBuf bytes = ((BufferInternal) payload).getByteBuf();
         if (!bytes.hasArray() || !bytes.isReadable() || bytes.arrayOffset() < roomBytes) {
             return copyOf(payload);
         }
@@ -41,7 +41,7 @@ public final class Payloads {
 
     /** Returns the bytes of a buffer from an index on, without a copy if possible. Do not write. */
     public static ByteBuffer viewOf(Buffer buffer, int from) {
-        ByteBuf bytes = ((BufferInternal) buffer).unwrap();
+        ByteBuf bytes = ((BufferInternal) buffer).getByteBuf();
         return bytes.hasArray()
                 ? ByteBuffer.wrap(bytes.array(), bytes.arrayOffset() + from, buffer.length() - from)
                 : ByteBuffer.wrap(buffer.getBytes(from, buffer.length()));
