@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.function.LongConsumer;
 
 /**
- * One connection on a bare socket that keeps so many requests in flight: writes whole runs of
+ * One connection on a bare socket that keeps this many requests in flight: writes whole runs of
  * frames, reads whatever comes.
  *
  * <p>One thread. Any reply but OK, or an echo of the request, ends the run with an exception.
@@ -94,7 +94,7 @@ public final class Driver implements Closeable {
     }
 
     /**
-     * Keeps so many of the same request in flight until the deadline, then waits for the rest;
+     * Keeps this many of the same request in flight until the deadline, then waits for the rest;
      * tells each time how many were answered.
      */
     void pipeline(byte[] frame, int inFlight, long deadlineNanos, LongConsumer answered)
