@@ -1,7 +1,6 @@
 package io.walrus.wal;
 
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when the log refuses an operation or fails. Use {@link #kind()} to handle specific
@@ -95,9 +94,7 @@ public final class WalException extends RuntimeException {
      * @param position the byte position in that file, or -1 if there is no file
      * @param cause the cause, or {@code null} if there is none
      */
-    @SuppressWarnings("exports") // The annotation is needed only at compile time.
-    public WalException(
-            Kind kind, String message, Path file, long position, @Nullable Throwable cause) {
+    public WalException(Kind kind, String message, Path file, long position, Throwable cause) {
         super(file == null ? message : message + " (" + file + " at byte " + position + ")", cause);
         this.kind = kind;
         this.file = file;

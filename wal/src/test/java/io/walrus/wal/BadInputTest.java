@@ -54,8 +54,7 @@ final class BadInputTest {
                     "x".repeat(10_000));
 
     /** What a log that is closed still tells. */
-    private static final Set<String> OF_A_CLOSED_LOG =
-            Set.of("close", "recovery", "stats", "shareFilesAbove");
+    private static final Set<String> OF_A_CLOSED_LOG = Set.of("close", "recovery", "stats");
 
     private LogOnDisk log;
 
@@ -313,7 +312,7 @@ final class BadInputTest {
         any.put(byte[].class, new byte[1]);
         any.put(ByteBuffer.class, SMALL);
         any.put(List.class, List.of(SMALL));
-        any.put(Collection.class, List.of(topic));
+        any.put(Collection.class, List.of(TOPIC));
         any.put(int.class, 1);
         any.put(long.class, 1L);
         any.put(boolean.class, true);

@@ -222,7 +222,6 @@ final class FileHandleCacheTest {
                     }
                 };
         openUnsynced(Backend.FILE_CHANNEL, slowSyncs);
-
         var writer =
                 new Thread(
                         () ->

@@ -90,13 +90,7 @@ final class SimulationProofTest {
 
     private static void live(long seed) {
         try {
-            var life =
-                    new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk)));
-            // Two lives in five keep topics in shared files: all of them, or all but the first.
-            if (seed % 5 < 2 || Boolean.getBoolean("walrus.shared")) {
-                life.shareFilesAbove(seed % 4 == 0 ? 1 : 0);
-            }
-            life.run();
+            new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk))).run();
         } catch (AssertionError broken) {
             throw new AssertionError(
                     "replay with: mvn -q verify -pl wal -Dtest=SimulationProofTest -Dwalrus.seed="

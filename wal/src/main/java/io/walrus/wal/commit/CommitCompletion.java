@@ -37,7 +37,7 @@ final class CommitCompletion {
             PendingCommit following = at.next;
             at.next = null;
             heard = heard == null ? shown(at, show) : heard;
-            if (heard != null && (at.hasWaiter() || at.future() != null)) {
+            if (heard != null) {
                 health.reported();
             }
             at.settle(heard);
@@ -55,7 +55,7 @@ final class CommitCompletion {
     }
 
     private WalException shown(PendingCommit durable, Consumer<PendingCommit> show) {
-        if (durable.count == 0) {
+        if (durable.file == null) {
             return null;
         }
         try {

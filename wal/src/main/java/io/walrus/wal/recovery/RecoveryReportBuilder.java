@@ -35,8 +35,4 @@ final class RecoveryReportBuilder {
         return new RecoveryReport(
                 topics, filesScanned, bytesScanned, cuts, damages, Duration.ofNanos(tookNanos));
     }
-
-    List<RecoveryReport.Damage> damages() {
-        return damages;
-    }
 }

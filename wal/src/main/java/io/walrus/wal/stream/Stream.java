@@ -8,7 +8,6 @@ import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.LittleEndian;
-import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.LogHealth;
 import java.io.IOException;
@@ -35,7 +34,7 @@ public final class Stream implements FileIo.Ends {
     /** It may use the reserve of a full disk. */
     private final boolean isReserved;
 
-    final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new ReentrantLock();
     private final CRC32C crc = new CRC32C();
 
     /** Futures that are not completed; incremented under the lock only. */
@@ -64,7 +63,7 @@ public final class Stream implements FileIo.Ends {
         this.engine = engine;
         this.id = id;
         this.name = name;
-        this.isReserved = engine.reserve().isFor(name) || LogLayout.isReservedSharedLog(name);
+        this.isReserved = engine.reserve().isFor(name);
         this.chain = new FileChain(engine, id, isReserved, engine.retention().apply(name));
     }
 
@@ -145,13 +144,8 @@ public final class Stream implements FileIo.Ends {
             return null;
         }
         try {
-            if (stepsBack(body, timeOf(body))) {
-                return null;
-            }
-            if (chain.mayShare()) {
-                return engine.shared().atOnce(this, body, () -> appendAsync(body, true));
-            }
             return takesAtOnce(FrameFormat.HEADER_BYTES + body.bytes())
+                            && !stepsBack(body, timeOf(body))
                     ? appendAsync(body, true)
                     : null;
         } finally {
@@ -159,7 +153,7 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
-    boolean takesAtOnce(int frameBytes) {
+    private boolean takesAtOnce(int frameBytes) {
         StreamFile file = chain.last();
         return chain.hasRoom(nextOffset, FrameFormat.padded(frameBytes))
                 && file.isFilledTo(file.usedBytes() + frameBytes)
@@ -198,36 +192,7 @@ public final class Stream implements FileIo.Ends {
     /** Writes the frame to its file; it is not visible yet. */
     private StreamFile write(FrameBody body) {
         requireWritable();
-        if (chain.mayShare() && writeShared(body)) {
-            return chain.last();
-        }
         return isReserved ? engine.reserve().lend(() -> writeFrame(body)) : writeFrame(body);
-    }
-
-    /** Returns false if the frame belongs in a file of the stream's own. */
-    private boolean writeShared(FrameBody body) {
-        long millis = timeOf(body);
-        if (stepsBack(body, millis)
-                || !engine.shared().append(this, body, Math.max(lastTimestampMillis, millis))) {
-            return false;
-        }
-        date(body, millis);
-        nextOffset += body.count();
-        return true;
-    }
-
-    /** Appends to a shared log, under its lock. Nobody waits: topics have their own commits. */
-    StreamFile appendUnawaited(FrameBody body) {
-        StreamFile file =
-                chain.mayUseReserve()
-                        ? engine.reserve().lend(() -> writeFrame(body))
-                        : writeFrame(body);
-        if (engine.acks().isJournaled()) {
-            submit(PendingCommit.async(this, null), file, body);
-        } else {
-            acked(nextOffset, body.count(), body.payloadBytes());
-        }
-        return file;
     }
 
     private StreamFile writeFrame(FrameBody body) {
@@ -290,7 +255,7 @@ public final class Stream implements FileIo.Ends {
         engine.health().requireOpen();
     }
 
-    void extend(int paddedBytes, long notBeforeMillis) throws IOException {
+    private void extend(int paddedBytes, long notBeforeMillis) throws IOException {
         // Retention takes the date of a file as the latest date of the entries before it.
         long createdMillis = Math.max(engine.clock().nowMillis(), notBeforeMillis);
         try {
@@ -311,7 +276,10 @@ public final class Stream implements FileIo.Ends {
         ByteBuffer to = reserve(file, position, frameBytes);
         int at = file.bytes().index(position);
         body.put(to, at + FrameFormat.HEADER_BYTES);
-        date(body, millis);
+        lastTimestampMillis = Math.max(lastTimestampMillis, millis);
+        if (firstDatedOffset > nextOffset && !body.hasTimestamp()) {
+            firstDatedOffset = nextOffset;
+        }
         FrameFormat.seal(
                 to,
                 viewOf(to),
@@ -333,17 +301,10 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
-    private void date(FrameBody body, long millis) {
-        lastTimestampMillis = Math.max(lastTimestampMillis, millis);
-        if (firstDatedOffset > nextOffset && !body.hasTimestamp()) {
-            firstDatedOffset = nextOffset;
-        }
-    }
-
     /** Reopens the file if it was closed; if that fails, nothing is written. */
     private ByteBuffer reserve(StreamFile file, int position, int frameBytes) {
         try {
-            if (!file.isFilledTo(position + frameBytes) && !chain.mayUseReserve()) {
+            if (!isReserved && !file.isFilledTo(position + frameBytes)) {
                 engine.reserve().requireWhole();
             }
             return file.reserve(position, frameBytes, engine.clock().wall());
@@ -363,7 +324,8 @@ public final class Stream implements FileIo.Ends {
         return view;
     }
 
-    private void attachFrame(PendingCommit pending, StreamFile file, FrameBody body) {
+    private PendingCommit submit(PendingCommit pending, StreamFile file, FrameBody body)
+            throws WalException {
         int frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
         pending.file = file;
         pending.position = file.usedBytes() - FrameFormat.padded(frameBytes);
@@ -375,14 +337,6 @@ public final class Stream implements FileIo.Ends {
             pending.frame =
                     LittleEndian.allocate(frameBytes).put(0, viewed, pending.at, frameBytes);
             pending.at = 0;
-        }
-    }
-
-    private PendingCommit submit(PendingCommit pending, StreamFile file, FrameBody body) {
-        if (file.isShared()) {
-            pending.frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
-        } else {
-            attachFrame(pending, file, body);
         }
         pending.endOffset = nextOffset;
         pending.count = body.count();

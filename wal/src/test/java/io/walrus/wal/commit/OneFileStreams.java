@@ -87,8 +87,7 @@ final class OneFileStreams {
                 null,
                 null,
                 topic -> Retention.FOREVER,
-                WalObserver.NONE,
-                null);
+                WalObserver.NONE);
     }
 
     /** As an append does: under the stream's lock, and told as dirty. */

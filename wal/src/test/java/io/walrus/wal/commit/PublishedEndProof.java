@@ -85,8 +85,7 @@ public final class PublishedEndProof {
                                         Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
                                         new ThreadedRuntime()),
                                 topic -> Retention.FOREVER,
-                                WalObserver.NONE,
-                                null),
+                                WalObserver.NONE),
                         1,
                         "topic");
         append();

@@ -54,15 +54,7 @@ final class ReopenCheck {
         long end = wal.endOffset(topic.name);
         boolean toldCut =
                 wal.recovery().cuts().stream().anyMatch(cut -> cut.topic().equals(topic.name));
-        // Rot in records that no index lists hides the end of a topic, which must then be reported.
-        boolean toldUnknownEnd =
-                wal.recovery().damages().stream()
-                        .anyMatch(
-                                damage ->
-                                        damage.topic().equals(topic.name)
-                                                && damage.offset() == end
-                                                && damage.what().contains("may have held"));
-        topic.reopened(crash, end, (toldCut && !readsAreDurable) || toldUnknownEnd);
+        topic.reopened(crash, end, toldCut && !readsAreDurable);
         assertThat(wal.entryCount(topic.name))
                 .as("count of " + topic.name)
                 .isEqualTo(end - topic.start);
