@@ -96,7 +96,7 @@ public final class Groups {
     /** By the name of the group's own topic. */
     private final Map<String, GroupTerm> terms = new ConcurrentHashMap<>();
 
-    /** The names of the own topics of those terms, by the name of the topic that they share. */
+    /** The keys of {@link #terms}, by the name of the topic that each group reads. */
     private final Map<String, Set<String>> groupsByTopic = new ConcurrentHashMap<>();
 
     /** The own topics that the next round of the monitor checks. */
