@@ -6,7 +6,6 @@ import io.walrus.wal.engine.Cursor;
 import io.walrus.wal.engine.Engine;
 import io.walrus.wal.engine.StreamCursors;
 import io.walrus.wal.engine.StreamLifecycle;
-import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamReader;
@@ -152,7 +151,7 @@ public final class Wal implements Closeable {
      *     as for {@link #append(String, ByteBuffer)}
      */
     public long appendBatch(String topic, List<ByteBuffer> payloads) {
-        FrameBody.Batch batch = batch(payloads);
+        FrameBody.Batch batch = engine.batches().of(payloads);
         return engine.streamOrNew(topic).append(batch);
     }
 
@@ -191,7 +190,7 @@ public final class Wal implements Closeable {
      * #appendAsync(String, ByteBuffer)}.
      */
     public CompletionStage<Long> appendBatchAsync(String topic, List<ByteBuffer> payloads) {
-        return appendAsync(topic, batch(payloads));
+        return appendAsync(topic, engine.batches().of(payloads));
     }
 
     /**
@@ -209,7 +208,7 @@ public final class Wal implements Closeable {
      */
     public CompletionStage<Long> appendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
-        return appendAsync(topic, batch(payloads, appendedAt));
+        return appendAsync(topic, engine.batches().of(payloads, appendedAt));
     }
 
     /**
@@ -228,7 +227,7 @@ public final class Wal implements Closeable {
     public Optional<CompletionStage<Long>> tryAppendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
         Stream stream = engine.openStream(topic);
-        FrameBody.Batch batch = batch(payloads, appendedAt);
+        FrameBody.Batch batch = engine.batches().of(payloads, appendedAt);
         return engine.batches().isPreparedFor(batch)
                 ? Optional.ofNullable(stream.appendAsyncAtOnce(batch))
                 : Optional.empty();
@@ -243,15 +242,6 @@ public final class Wal implements Closeable {
     private Stream appendable(String topic, int payloadBytes) {
         engine.batches().requireFits(payloadBytes);
         return engine.streamOrNew(topic);
-    }
-
-    private FrameBody.Batch batch(List<ByteBuffer> payloads) {
-        return engine.batches().of(payloads, 0, FrameFormat.COUNT_MAX);
-    }
-
-    private FrameBody.Batch batch(List<ByteBuffer> payloads, Instant appendedAt) {
-        return engine.batches()
-                .of(payloads, appendedAt.toEpochMilli(), FrameFormat.LARGE_COUNT_MAX);
     }
 
     /**
@@ -512,7 +502,7 @@ public final class Wal implements Closeable {
     /**
      * Deletes a topic with its entries and cursors. Under every {@link FsyncPolicy}, the deletion
      * is durable when this method returns. It works on a full disk, and frees the space before it
-     * returns.
+     * returns. Space in shared files is freed in the background, unless the disk is nearly full.
      *
      * <p>Appends and reads fail with {@code NO_TOPIC} during the deletion. A later append creates a
      * new topic with the same name.
@@ -562,6 +552,16 @@ public final class Wal implements Closeable {
                     engine.awaitAcks();
                     engine.flusher().call(engine.flusher()::syncAll);
                 });
+    }
+
+    /**
+     * Lets new topics start in shared files once the log has more than this many, which makes
+     * thousands of small topics much cheaper. It applies until the log is closed; by default, no
+     * files are shared. The first shared topic raises the log to format 3, which earlier releases
+     * refuse to open.
+     */
+    public void shareFilesAbove(int topics) {
+        engine.sharedLogs().shareAbove(topics);
     }
 
     /** Returns what recovery found when the log was opened. This also works on a closed log. */

@@ -1,6 +1,7 @@
 package io.walrus.wal;
 
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when the log refuses an operation or fails. Use {@link #kind()} to handle specific
@@ -94,7 +95,9 @@ public final class WalException extends RuntimeException {
      * @param position the byte position in that file, or -1 if there is no file
      * @param cause the cause, or {@code null} if there is none
      */
-    public WalException(Kind kind, String message, Path file, long position, Throwable cause) {
+    @SuppressWarnings("exports") // The annotation is needed only at compile time.
+    public WalException(
+            Kind kind, String message, Path file, long position, @Nullable Throwable cause) {
         super(file == null ? message : message + " (" + file + " at byte " + position + ")", cause);
         this.kind = kind;
         this.file = file;

@@ -54,7 +54,8 @@ final class BadInputTest {
                     "x".repeat(10_000));
 
     /** What a log that is closed still tells. */
-    private static final Set<String> OF_A_CLOSED_LOG = Set.of("close", "recovery", "stats");
+    private static final Set<String> OF_A_CLOSED_LOG =
+            Set.of("close", "recovery", "stats", "shareFilesAbove");
 
     private LogOnDisk log;
 
@@ -312,7 +313,7 @@ final class BadInputTest {
         any.put(byte[].class, new byte[1]);
         any.put(ByteBuffer.class, SMALL);
         any.put(List.class, List.of(SMALL));
-        any.put(Collection.class, List.of(TOPIC));
+        any.put(Collection.class, List.of(topic));
         any.put(int.class, 1);
         any.put(long.class, 1L);
         any.put(boolean.class, true);

@@ -59,6 +59,21 @@ final class CrashPointsProofTest {
         requireAllSurvived(backend, calls -> life(policy, backend, calls, calls, false, List.of()));
     }
 
+    /** The life deletes a large part of its shared log, so the cleaner runs in it. */
+    @ParameterizedTest
+    @MethodSource("logs")
+    void aCrashInAnyCallBreaksNoPromiseOfTopicsInSharedFiles(FsyncPolicy policy, Backend backend) {
+        requireAllSurvived(
+                backend,
+                calls ->
+                        new Simulation.Script(policy, backend, calls, Wal::open)
+                                .sharingFiles()
+                                .cutAfter(
+                                        calls,
+                                        calls % 4 != 0,
+                                        calls % 5 == 0 ? List.of(calls % 60) : List.of()));
+    }
+
     /** Of each number of calls, on every core, up to one that is more than a life has. */
     private static void requireAllSurvived(Backend backend, IntPredicate isCutIn) {
         int calls = 0;

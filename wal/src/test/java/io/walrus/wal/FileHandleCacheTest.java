@@ -222,6 +222,7 @@ final class FileHandleCacheTest {
                     }
                 };
         openUnsynced(Backend.FILE_CHANNEL, slowSyncs);
+
         var writer =
                 new Thread(
                         () ->

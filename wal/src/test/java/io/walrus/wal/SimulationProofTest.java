@@ -90,7 +90,13 @@ final class SimulationProofTest {
 
     private static void live(long seed) {
         try {
-            new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk))).run();
+            var life =
+                    new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk)));
+            // Two lives in five keep topics in shared files: all of them, or all but the first.
+            if (seed % 5 < 2 || Boolean.getBoolean("walrus.shared")) {
+                life.shareFilesAbove(seed % 4 == 0 ? 1 : 0);
+            }
+            life.run();
         } catch (AssertionError broken) {
             throw new AssertionError(
                     "replay with: mvn -q verify -pl wal -Dtest=SimulationProofTest -Dwalrus.seed="

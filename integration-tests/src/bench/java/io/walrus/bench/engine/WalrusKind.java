@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Walrus through its public API with its defaults; only the fsync policy, the backend and the way of reading differ. */
+/**
+ * Walrus through its public API with its defaults; only the fsync policy, the backend and the way
+ * of reading differ.
+ */
 final class WalrusKind implements EngineKind {
     /** How entries are consumed. */
     enum Reads {
@@ -44,7 +47,9 @@ final class WalrusKind implements EngineKind {
                         .fsync(policy)
                         .reads(ReadConsistency.atMostOnce())
                         .backend(backend);
-        return new Walrus(setup, Wal.open(options));
+        Wal wal = Wal.open(options);
+        wal.shareFilesAbove(256);
+        return new Walrus(setup, wal);
     }
 
     private final class Walrus implements LogEngine {
@@ -77,10 +82,14 @@ final class WalrusKind implements EngineKind {
         public long scan(int topic, EntryVisitor visitor) {
             String name = setup.topicName(topic);
             long start = wal.startOffset(name);
-            long end = wal.visit(name, start, (offset, timestamp, payload) -> {
-                visitor.see(payload);
-                return true;
-            });
+            long end =
+                    wal.visit(
+                            name,
+                            start,
+                            (offset, timestamp, payload) -> {
+                                visitor.see(payload);
+                                return true;
+                            });
             return end - start;
         }
 
@@ -90,10 +99,15 @@ final class WalrusKind implements EngineKind {
             return switch (reads) {
                 case ONE_BY_ONE -> visitor -> takeOne(name, visitor);
                 case BATCHES -> visitor -> takeBatch(name, visitor);
-                case IN_PLACE -> visitor -> wal.visitNext(name, VISITED_ENTRIES, (offset, timestamp, payload) -> {
-                    visitor.see(payload);
-                    return true;
-                });
+                case IN_PLACE ->
+                        visitor ->
+                                wal.visitNext(
+                                        name,
+                                        VISITED_ENTRIES,
+                                        (offset, timestamp, payload) -> {
+                                            visitor.see(payload);
+                                            return true;
+                                        });
             };
         }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.segment;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * node while it did not answer. Where a segment has other replicas, these find its count together.
  */
 public final class SegmentReconciler {
+    /** With more segments and cursors than this, new ones start in shared files. */
+    private static final int SHARED_FILES_ABOVE = 256;
 
     private static final System.Logger LOG = System.getLogger(SegmentReconciler.class.getName());
 
@@ -75,6 +78,10 @@ public final class SegmentReconciler {
      */
     public boolean onChange(ViewChange change) {
         ClusterMetadata view = change.view();
+        if (view.featureLevel() >= FeatureLevel.BATCHES) {
+            // Earlier releases cannot open a log with shared files, nor join at this level.
+            store.shareFilesAbove(SHARED_FILES_ABOVE);
+        }
         ClusterMetadata before = last.getAndAccumulate(view, SegmentReconciler::newer);
         var lost = new ArrayList<StoredTopic>();
         for (String name : change.topics().orElseGet(ids::keySet)) {

@@ -146,6 +146,7 @@ public final class SegmentStore {
                                 .observer(new ObservedEngine(observer, written))
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
+
         this.finder = new EntryFinder(wal, workers);
         this.cursors = new CursorLogs(wal, workers);
 
@@ -589,5 +590,10 @@ public final class SegmentStore {
     /** Runs work that may block or take long, such as listing {@link #topics}. */
     public <T> CompletionStage<T> onWorker(Supplier<T> work) {
         return CompletableFuture.supplyAsync(work, workers);
+    }
+
+    /** See {@link Wal#shareFilesAbove}. No files are shared until this is called. */
+    public void shareFilesAbove(int count) {
+        wal.shareFilesAbove(count);
     }
 }

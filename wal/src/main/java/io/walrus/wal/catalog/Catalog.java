@@ -187,6 +187,11 @@ public final class Catalog implements Closeable {
         return healed;
     }
 
+    /** Keeps ids below a bound from being used. Their records may have been lost unforced. */
+    public synchronized void skipIdsBelow(long bound) {
+        state.skipIdsBelow(bound);
+    }
+
     /** Makes a stream, or answers with the one of that name. Not forced. */
     public synchronized StreamRecord create(String name) {
         StreamRecord there = state.stream(name);

@@ -37,7 +37,7 @@ final class CommitCompletion {
             PendingCommit following = at.next;
             at.next = null;
             heard = heard == null ? shown(at, show) : heard;
-            if (heard != null) {
+            if (heard != null && (at.hasWaiter() || at.future() != null)) {
                 health.reported();
             }
             at.settle(heard);
@@ -55,7 +55,7 @@ final class CommitCompletion {
     }
 
     private WalException shown(PendingCommit durable, Consumer<PendingCommit> show) {
-        if (durable.file == null) {
+        if (durable.count == 0) {
             return null;
         }
         try {

@@ -75,6 +75,11 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     }
 
     @Override
+    public boolean isJournaled() {
+        return true;
+    }
+
+    @Override
     public void submit(PendingCommit pending) {
         pending.spinNanos = delay.spinNanos();
         pending.yields = delay.yields();
@@ -152,7 +157,9 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     }
 
     private static void show(PendingCommit durable) {
-        durable.file.durableUpTo(durable.position + durable.frameBytes);
+        if (durable.file != null) {
+            durable.file.durableUpTo(durable.position + durable.frameBytes);
+        }
         durable.stream.acked(durable.endOffset, durable.count, durable.payloadBytes);
     }
 

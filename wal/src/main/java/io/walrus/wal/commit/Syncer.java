@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -57,6 +58,11 @@ public final class Syncer {
         boolean isCatalogDirty();
 
         boolean areCursorsDirty();
+
+        /** The shared logs. A topic's own files are synced only after its shared frames. */
+        default List<Stream> sharedLogs() {
+            return List.of();
+        }
     }
 
     public Syncer(
@@ -127,7 +133,14 @@ public final class Syncer {
 
     private void syncFilesOf(Collection<Stream> streams) throws IOException {
         syncCatalog();
+        if (streams.stream().anyMatch(stream -> stream.chain().hasSharedFrames())) {
+            syncSharedLogs();
+        }
         syncInParallel(dirtyFilesOf(streams));
+    }
+
+    private void syncSharedLogs() throws IOException {
+        syncFiles(dirtyFilesOf(records.sharedLogs()));
     }
 
     private static List<DirtyFiles.Dirty> dirtyFilesOf(Collection<Stream> streams) {
@@ -154,6 +167,9 @@ public final class Syncer {
         syncCatalog();
         for (List<DirtyFiles.Dirty> files : byStream(takeDirty())) {
             if (files.stream().mapToLong(one -> one.file().unsyncedBytes()).sum() >= bytesMin) {
+                if (files.get(0).stream().chain().hasSharedFrames()) {
+                    syncSharedLogs();
+                }
                 syncFiles(files);
             } else {
                 files.forEach(dirty::putBack);
@@ -163,16 +179,19 @@ public final class Syncer {
 
     /** Files written from now on are left to the next call, or a sync might never end. */
     private List<DirtyFiles.Dirty> takeDirty() {
-        var taken = new ArrayList<DirtyFiles.Dirty>();
+        // A file that was synced on its own stays queued, and may have been queued again.
+        var taken = new LinkedHashSet<DirtyFiles.Dirty>();
         for (DirtyFiles.Dirty next = dirty.poll(); next != null; next = dirty.poll()) {
             taken.add(next);
         }
-        return taken;
+        return List.copyOf(taken);
     }
 
     private void syncFiles() throws IOException {
         List<DirtyFiles.Dirty> upTo = takeDirty();
-        syncInParallel(upTo);
+        List<Stream> shared = records.sharedLogs();
+        syncInParallel(upTo.stream().filter(one -> shared.contains(one.stream())).toList());
+        syncInParallel(upTo.stream().filter(one -> !shared.contains(one.stream())).toList());
         idleTails.synced(upTo);
     }
 

@@ -2,6 +2,7 @@ package io.walrus.wal.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Closes several resources; a failure does not keep the others open. */
 public final class Closeables {
@@ -31,5 +32,30 @@ public final class Closeables {
         if (refused != null) {
             throw refused;
         }
+    }
+
+    /** Closes everything that is not null, and adds the failures to an earlier one. */
+    public static void allAfter(Throwable because, @Nullable Closeable... open) {
+        for (Closeable one : open) {
+            try {
+                if (one != null) {
+                    one.close();
+                }
+            } catch (IOException | RuntimeException | Error failed) {
+                // A failed log throws its first failure again when it is closed.
+                if (failed != because) {
+                    because.addSuppressed(failed);
+                }
+            }
+        }
+    }
+
+    /** Reports the first failure, with the others suppressed in it. */
+    public static IOException first(IOException failures) {
+        Throwable first = failures.getSuppressed()[0];
+        failures.initCause(first);
+        return first instanceof IOException io && failures.getSuppressed().length == 1
+                ? io
+                : failures;
     }
 }

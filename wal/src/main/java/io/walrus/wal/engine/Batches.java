@@ -7,6 +7,7 @@ import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.stream.FrameBody;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 
@@ -40,7 +41,16 @@ public final class Batches {
     }
 
     /** Returns a batch with the payloads' current positions and limits, which may change later. */
-    public FrameBody.Batch of(List<ByteBuffer> payloads, long timestampMillis, int countMax) {
+    public FrameBody.Batch of(List<ByteBuffer> payloads) {
+        return of(payloads, 0, FrameFormat.COUNT_MAX);
+    }
+
+    /** Returns a batch with a timestamp, which may have more entries. */
+    public FrameBody.Batch of(List<ByteBuffer> payloads, Instant appendedAt) {
+        return of(payloads, appendedAt.toEpochMilli(), FrameFormat.LARGE_COUNT_MAX);
+    }
+
+    private FrameBody.Batch of(List<ByteBuffer> payloads, long timestampMillis, int countMax) {
         ByteBuffer[] own = payloads.toArray(new ByteBuffer[0]);
         if (own.length < 1 || own.length > countMax) {
             throw new WalException(
@@ -70,10 +80,13 @@ public final class Batches {
     /** Raises the log's format if the batch needs that, which blocks. */
     public void prepareFor(FrameBody.Batch batch) {
         if (!isPreparedFor(batch)) {
-            synchronized (this) {
-                DirectoryLock.raiseFormat(disk, options, DirectoryFormat.LARGE_BATCHES);
-                takesLarge = true;
-            }
+            raiseFormat(DirectoryFormat.LARGE_BATCHES);
         }
+    }
+
+    /** Durably raises the log's format. Every raised format allows large batches. */
+    synchronized void raiseFormat(int version) {
+        DirectoryLock.raiseFormat(disk, options, version);
+        takesLarge = true;
     }
 }

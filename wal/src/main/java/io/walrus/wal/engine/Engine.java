@@ -2,7 +2,9 @@ package io.walrus.wal.engine;
 
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.Retention;
 import io.walrus.wal.WalException;
+import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import io.walrus.wal.catalog.Catalog;
@@ -12,6 +14,7 @@ import io.walrus.wal.commit.Flusher;
 import io.walrus.wal.commit.Journal;
 import io.walrus.wal.commit.JournalMaintenance;
 import io.walrus.wal.commit.Syncer;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.BufferMemory;
 import io.walrus.wal.file.FileFactory;
@@ -20,6 +23,7 @@ import io.walrus.wal.file.ReservedSpace;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.TailFiles;
 import io.walrus.wal.file.WriteBuffers;
+import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.FailureMark;
@@ -30,6 +34,7 @@ import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
 import io.walrus.wal.stream.LogClock;
 import io.walrus.wal.stream.PendingCommit;
+import io.walrus.wal.stream.SharedLogs;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
 import io.walrus.wal.thread.EnginePool;
@@ -37,6 +42,8 @@ import io.walrus.wal.thread.EngineRuntime;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,6 +69,9 @@ public final class Engine {
     private static final long TAIL_BYTES_MAX = 64 << 20;
     private static final int TAIL_PART_OF_HEAP = 16;
 
+    /** A shared log has the appends of all its topics in flight, so it needs many buffers. */
+    private static final int SHARED_BUFFERS_MAX = 96;
+
     private final WalOptions options;
     private final Disk disk;
     private final Closeable lock;
@@ -82,6 +92,8 @@ public final class Engine {
     private final StreamContext services;
     private final WriteBuffers tails;
     private final ReservedSpace reserve;
+    private final SharedLogs sharedLogs;
+    private final SharedLogCleaner cleaner;
     private final Map<String, Stream> streams = new ConcurrentHashMap<>();
     private final StreamCursors streamCursors = new StreamCursors(this);
     private final RecoveryReport recovery;
@@ -129,16 +141,23 @@ public final class Engine {
         this.committer = each ? committer(runtime) : null;
         this.tails =
                 each
-                        ? WriteBuffers.journaled(tailRoom())
+                        ? WriteBuffers.journaled(new BufferMemory(bufferBytesMax()))
                         : WriteBuffers.withTailFiles(
-                                tailRoom(), new TailFiles(disk, dir), options.fileBytes());
+                                new BufferMemory(bufferBytesMax()),
+                                new TailFiles(disk, dir),
+                                options.fileBytes());
         this.reserve = new ReservedSpace(disk, options);
-        this.services =
+        var files = new FileFactory(disk, options.backend(), options.fileBytes(), openFiles, tails);
+        WriteBuffers sharedBuffers =
+                each
+                        ? WriteBuffers.journaled(
+                                new BufferMemory(bufferBytesMax(), SHARED_BUFFERS_MAX))
+                        : tails;
+        var forSharedLogs =
                 new StreamContext(
                         disk,
                         dir.resolve(LogLayout.STREAMS),
-                        new FileFactory(
-                                disk, options.backend(), options.fileBytes(), openFiles, tails),
+                        files.with(sharedBuffers, SharedLogs.FILE_BYTES_MAX),
                         reserve,
                         preparer,
                         maker,
@@ -149,13 +168,27 @@ public final class Engine {
                         dirty,
                         runtime::nextSalt,
                         new LogClock(options.clock(), runtime),
-                        options::retentionOf,
-                        options.observer());
+                        name -> Retention.FOREVER,
+                        WalObserver.NONE,
+                        null);
+        // On another thread, because an interrupt of the appender would fail the sync of a
+        // directory.
+        this.sharedLogs =
+                new SharedLogs(
+                        forSharedLogs,
+                        options,
+                        left.sharedFiles(),
+                        streams::size,
+                        name -> runtime.call("format", () -> createSharedLog(name)));
+        this.services =
+                forSharedLogs.forTopics(
+                        files, options::retentionOf, options.observer(), sharedLogs);
+        this.cleaner = new SharedLogCleaner(this, sharedLogs, runtime.pool("cleaner", 1));
         try {
-            left.recoverStreams(services, streams);
+            left.recoverStreams(services, sharedLogs, streams);
         } catch (IOException | RuntimeException | Error failed) {
-            streams.values().forEach(stream -> closeAll(failed, stream.chain()::close));
-            closeAll(failed, journal == null ? null : journal::close);
+            allStreams().forEach(stream -> Closeables.allAfter(failed, stream.chain()::close));
+            Closeables.allAfter(failed, journal == null ? null : journal::close);
             throw failed;
         }
         this.recovery = left.report(streams.size(), runtime.nanoTime() - recoveryStartNanos);
@@ -163,9 +196,8 @@ public final class Engine {
     }
 
     /** Enough for a thousand busy topics, and a small part of the heap. */
-    private static BufferMemory tailRoom() {
-        return new BufferMemory(
-                Math.min(TAIL_BYTES_MAX, Runtime.getRuntime().maxMemory() / TAIL_PART_OF_HEAP));
+    private static long bufferBytesMax() {
+        return Math.min(TAIL_BYTES_MAX, Runtime.getRuntime().maxMemory() / TAIL_PART_OF_HEAP);
     }
 
     /** Opens the log, or creates a new one. */
@@ -181,15 +213,16 @@ public final class Engine {
             engine = new Engine(options, disk, runtime, lock, catalog, cursors);
             engine.start();
             new RecoverySync(engine).run();
+            engine.cleaner.start();
             return engine;
         } catch (IOException | RuntimeException | Error failed) {
             if (!(failed instanceof WalException refused) || refused.mayRetry()) {
                 FailureMark.leave(disk, options.directory(), failed);
             }
             if (engine == null) {
-                closeAll(failed, cursors, catalog, lock);
+                Closeables.allAfter(failed, cursors, catalog, lock);
             } else {
-                closeAll(failed, engine::close);
+                Closeables.allAfter(failed, engine::close);
             }
             if (failed instanceof Error error) {
                 throw error;
@@ -201,18 +234,6 @@ public final class Engine {
                             "open the log",
                             options.directory(),
                             failed instanceof IOException io ? io : new IOException(failed));
-        }
-    }
-
-    private static void closeAll(Throwable because, Closeable... open) {
-        for (Closeable one : open) {
-            try {
-                if (one != null) {
-                    one.close();
-                }
-            } catch (IOException | RuntimeException | Error failed) {
-                because.addSuppressed(failed);
-            }
         }
     }
 
@@ -255,6 +276,11 @@ public final class Engine {
         @Override
         public boolean areCursorsDirty() {
             return cursorsDirty.get();
+        }
+
+        @Override
+        public List<Stream> sharedLogs() {
+            return sharedLogs.streams();
         }
     }
 
@@ -306,6 +332,14 @@ public final class Engine {
         // An empty topic may be what its owner needs in order to delete a full one.
         return failingForGood(
                 () -> reserve.isFor(name) ? reserve.lend(made) : reserve.lendHalf(made));
+    }
+
+    private long createSharedLog(String name) {
+        return changeCatalog(
+                () -> {
+                    batches.raiseFormat(DirectoryFormat.SHARED_FILES);
+                    return catalog.create(name).id();
+                });
     }
 
     /**
@@ -361,6 +395,31 @@ public final class Engine {
         }
     }
 
+    /** Like {@link #whileOpen}, for work that no caller asked for. Returns whether it succeeded. */
+    boolean inBackground(Path subject, Flusher.Work work) {
+        inUse.readLock().lock();
+        try {
+            if (health.isClosed() || health.isFailed()) {
+                return false;
+            }
+            work.run();
+            return true;
+        } catch (IOException | WalException refused) {
+            if (health.isFailed()) {
+                health.reportAtClose();
+            }
+            options.observer()
+                    .leftBehind(
+                            subject,
+                            refused instanceof IOException io ? io : new IOException(refused));
+        } catch (RuntimeException | Error unexpected) {
+            health.fail(unexpected);
+        } finally {
+            inUse.readLock().unlock();
+        }
+        return false;
+    }
+
     /** Whether written entries may be invisible for a while. */
     boolean isAckDelayed() {
         return isEach() || options.fsync() instanceof FsyncPolicy.Window;
@@ -388,6 +447,7 @@ public final class Engine {
         }
         boolean heardBefore = health.isReported();
         streams.values().forEach(stream -> stream.locked(() -> {}));
+        cleaner.close();
         if (committer != null) {
             committer.close();
         }
@@ -404,13 +464,14 @@ public final class Engine {
         preparer.close();
         maker.close();
         journalMaker.close();
-        for (Stream stream : streams.values()) {
-            closeAll(failures, stream::closeFiles);
+        for (Stream stream : allStreams()) {
+            Closeables.allAfter(failures, stream::closeFiles);
         }
         tails.close();
         cursors.refuseSets();
         streams.values().forEach(streamCursors::awaitMoves);
-        closeAll(failures, cursors, catalog, journal == null ? null : journal::close, lock);
+        Closeables.allAfter(
+                failures, cursors, catalog, journal == null ? null : journal::close, lock);
         if (unfinished != null && !heardBefore) {
             // STOPPED means that another thread hit the failure first, which the caller has not
             // seen.
@@ -419,17 +480,8 @@ public final class Engine {
                     : unfinished;
         }
         if (failures.getSuppressed().length > 0 && !heardBefore) {
-            throw DiskErrors.of("close the log", options.directory(), told(failures));
+            throw DiskErrors.of("close the log", options.directory(), Closeables.first(failures));
         }
-    }
-
-    /** Reports the first failure, with the others suppressed in it. */
-    private static IOException told(IOException failures) {
-        Throwable first = failures.getSuppressed()[0];
-        failures.initCause(first);
-        return first instanceof IOException io && failures.getSuppressed().length == 1
-                ? io
-                : failures;
     }
 
     /** Runs on the flusher after the last append. */
@@ -444,7 +496,7 @@ public final class Engine {
             journal.checkpoint(syncer);
             journal.clear();
         }
-        for (Stream stream : streams.values()) {
+        for (Stream stream : allStreams()) {
             stream.chain().markDurable();
         }
         tails.clear();
@@ -502,6 +554,21 @@ public final class Engine {
         return streams;
     }
 
+    /** Returns a snapshot of the shared logs and the topics. */
+    List<Stream> allStreams() {
+        List<Stream> all = new ArrayList<>(sharedLogs.streams());
+        all.addAll(streams.values());
+        return all;
+    }
+
+    public SharedLogs sharedLogs() {
+        return sharedLogs;
+    }
+
+    SharedLogCleaner cleaner() {
+        return cleaner;
+    }
+
     public RecoveryReport recovery() {
         return recovery;
     }
@@ -514,6 +581,8 @@ public final class Engine {
         for (Stream stream : streams.values()) {
             entries += stream.entriesAcked();
             payload += stream.bytesAcked();
+        }
+        for (Stream stream : allStreams()) {
             for (StreamFile file : stream.chain().files()) {
                 onDisk += file.sizeBytes();
             }

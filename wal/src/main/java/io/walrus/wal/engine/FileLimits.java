@@ -42,7 +42,7 @@ final class FileLimits {
         engine.flusher().syncAll();
         // The first sync has written a mark into each full file.
         engine.flusher().syncAll();
-        for (Stream stream : engine.streams().values()) {
+        for (Stream stream : engine.allStreams()) {
             engine.syncer().exclusively(stream::releaseSyncedFiles);
         }
         mappings.unmapped();

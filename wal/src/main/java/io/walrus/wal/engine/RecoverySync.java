@@ -31,7 +31,7 @@ final class RecoverySync {
 
     void run() throws IOException {
         syncNames();
-        for (Stream stream : engine.streams().values()) {
+        for (Stream stream : engine.allStreams()) {
             for (StreamFile file : stream.chain().files()) {
                 if (file.isBehind()) {
                     owe(stream, file);

@@ -5,6 +5,7 @@ import io.walrus.wal.commit.Flusher;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.stream.FileChain;
+import io.walrus.wal.stream.SharedLog;
 import io.walrus.wal.stream.Stream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -254,6 +255,7 @@ public final class StreamLifecycle {
                 change.stream.markDeleted(!isListed(change.stream) || engine.health().isFailed());
             }
         }
+        engine.cleaner().nowIfShortOfSpace();
         return refusals;
     }
 
@@ -273,6 +275,16 @@ public final class StreamLifecycle {
         if (!removed.isEmpty()) {
             afterRemoval(removed);
         }
+    }
+
+    /** Deletes a shared log that has no live records. Runs on the flusher. */
+    void removeSharedLog(SharedLog log) {
+        Stream stream = log.stream();
+        engine.changeCatalog(() -> engine.catalog().deleted(stream.id()));
+        engine.sharedLogs().all().remove(log);
+        stream.markRemoved();
+        removeFiles(stream);
+        afterRemoval(Set.of(stream));
     }
 
     /** The deletion is recorded, so the next opening removes what cannot be removed now. */
@@ -305,6 +317,7 @@ public final class StreamLifecycle {
                                                 engine.syncer()
                                                         .exclusively(
                                                                 () -> shorten(stream, offset))));
+        engine.cleaner().nowIfShortOfSpace();
     }
 
     void shorten(Stream stream, long offset) throws IOException {
@@ -323,7 +336,9 @@ public final class StreamLifecycle {
     private void removeFile(Stream stream, StreamFile file) {
         try {
             stream.closeDropped(file);
-            engine.disk().delete(file.path());
+            if (!file.isShared()) {
+                engine.disk().delete(file.path());
+            }
         } catch (IOException later) {
             engine.options().observer().leftBehind(file.path(), later);
         }
@@ -335,6 +350,7 @@ public final class StreamLifecycle {
     private void afterRemoval(Set<Stream> streams) {
         engine.catalog().replenish();
         engine.dirty().forgetRemoved(streams);
+        engine.cleaner().soon();
     }
 
     /** Creates streams with one sync at most, and returns the failures by topic name. */

@@ -44,12 +44,28 @@ public final class FileFactory {
             long fileBytes,
             FileHandleCache openFiles,
             WriteBuffers tails) {
+        this(disk, backend, fileBytes, openFiles, tails, new MappingLimit(disk.mappings()));
+    }
+
+    private FileFactory(
+            Disk disk,
+            Backend backend,
+            long fileBytes,
+            FileHandleCache openFiles,
+            WriteBuffers tails,
+            MappingLimit mappingLimit) {
         this.disk = disk;
         this.backend = backend;
         this.fileBytes = (int) fileBytes;
         this.openFiles = openFiles;
         this.tails = tails;
-        this.mappingLimit = new MappingLimit(disk.mappings());
+        this.mappingLimit = mappingLimit;
+    }
+
+    /** Returns a factory with other write buffers and a lower limit on the size of files. */
+    public FileFactory with(WriteBuffers buffers, int fileBytesMax) {
+        return new FileFactory(
+                disk, backend, Math.min(fileBytes, fileBytesMax), openFiles, buffers, mappingLimit);
     }
 
     public MappingLimit mappingLimit() {

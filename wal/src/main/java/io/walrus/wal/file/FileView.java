@@ -1,5 +1,6 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.LittleEndian;
 import java.io.EOFException;
@@ -61,6 +62,24 @@ public abstract class FileView {
             return isWholeInPieces(position, frameBytes, crc);
         }
         return load(position, frameBytes) && FrameFormat.isWhole(bytes, view, crc, position - base);
+    }
+
+    /**
+     * Returns the length of the frame of a file at a position, or -1 if no intact one starts there.
+     * A frame of up to 256 KiB is loaded afterwards.
+     */
+    public final int wholeFrameBytes(StreamFile file, int position, CRC32C crc) throws IOException {
+        FileHeader header = file.header();
+        int room = file.usedBytes() - position;
+        if (header == null
+                || room < FrameFormat.HEADER_BYTES
+                || !load(position, FrameFormat.HEADER_BYTES)
+                || !FrameFormat.looksLikeFrame(
+                        bytes, position - base, room, (int) header.streamId(), header.salt())) {
+            return -1;
+        }
+        int frameBytes = FrameFormat.frameBytes(bytes, position - base);
+        return isWholeFrame(position, frameBytes, crc) ? frameBytes : -1;
     }
 
     private boolean isWholeInPieces(int position, int frameBytes, CRC32C crc) throws IOException {

@@ -76,7 +76,12 @@ public final class FrameReader {
     public void seek(long offset) throws IOException {
 
         StreamFile.FrameStart last = file.lastRead();
-        if (last != null && last.offset() <= offset && offset <= last.endOffset()) {
+        SharedFrames shared = file.shared();
+        if (shared != null) {
+            SharedFrames.Slot slot = shared.slotOf(offset);
+            position = slot.position();
+            firstOffset = slot.firstOffset();
+        } else if (last != null && last.offset() <= offset && offset <= last.endOffset()) {
             position = last.position();
             firstOffset = last.offset();
         } else {

@@ -26,16 +26,25 @@ public final class ReservedSpace {
 
     private final Disk disk;
     private final Path path;
-    private final long wantedBytes;
+    private final long cursorBytes;
     private final String topicPrefix;
     private volatile long keptBytes;
+
+    /** The bytes for cursors, and the working space of the cleaner of shared logs. */
+    private volatile long wantedBytes;
 
     /** On a full disk the reserve starts empty; it is filled when there is space. */
     public ReservedSpace(Disk disk, WalOptions options) {
         this.disk = disk;
         this.path = options.directory().resolve(LogLayout.JOURNAL).resolve(NAME);
-        this.wantedBytes = options.reservedBytes();
+        this.cursorBytes = options.reservedBytes();
+        this.wantedBytes = cursorBytes;
         this.topicPrefix = options.reservedFor();
+        fillIfPossible();
+    }
+
+    /** Restores the size of the reserve, unless the disk is full. */
+    public void fillIfPossible() {
         try {
             requireWhole();
         } catch (WalException refused) {
@@ -45,9 +54,15 @@ public final class ReservedSpace {
         }
     }
 
+    /** Sets the additional space with which shared logs can be cleaned on a full disk. */
+    public synchronized void keepForCleaning(long bytes) {
+        wantedBytes = cursorBytes + bytes;
+        cutTo(wantedBytes);
+    }
+
     /** Whether a topic may use the reserve. */
     public boolean isFor(String topic) {
-        return wantedBytes > 0 && !topicPrefix.isEmpty() && topic.startsWith(topicPrefix);
+        return cursorBytes > 0 && !topicPrefix.isEmpty() && topic.startsWith(topicPrefix);
     }
 
     /**
@@ -86,7 +101,7 @@ public final class ReservedSpace {
 
     /** Like {@link #lend}, but leaves half of the reserve to cursors and deletions. */
     public <T> T lendHalf(Supplier<T> work) {
-        return lend(work, wantedBytes / 2);
+        return lend(work, wantedBytes - cursorBytes / 2);
     }
 
     private <T> T lend(Supplier<T> work, long keptBytesMin) {
@@ -102,10 +117,13 @@ public final class ReservedSpace {
     }
 
     private synchronized boolean giveUpSome(long keptBytesMin) {
-        if (keptBytes <= keptBytesMin) {
+        return cutTo(Math.max(keptBytesMin, keptBytes - STEP_BYTES));
+    }
+
+    private boolean cutTo(long rest) {
+        if (keptBytes <= rest) {
             return false;
         }
-        long rest = Math.max(keptBytesMin, keptBytes - STEP_BYTES);
         try (DiskFile file = disk.open(path)) {
             file.truncate(rest);
             keptBytes = rest;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Clock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One file of a stream and its state. Changed by the stream's writer under the stream's lock;
@@ -67,6 +68,28 @@ public final class StreamFile {
         this.sizeBytes = sizeBytes;
         this.filledBytes = filledBytes;
         this.bytes = bytes;
+    }
+
+    static StreamFile shared(Path dir, FileHeader header, SharedFrames frames) {
+        var file = new StreamFile(dir, 0, 0, 0, frames);
+        file.header = header;
+        file.sharedUpTo(header.firstOffset(), FileHeader.BYTES);
+        return file;
+    }
+
+    /** Returns null unless this file exists only as records of a shared log. */
+    public @Nullable SharedFrames shared() {
+        return bytes instanceof SharedFrames frames ? frames : null;
+    }
+
+    public boolean isShared() {
+        return bytes instanceof SharedFrames;
+    }
+
+    /** Publishes the frames that were added to {@link #shared()}. */
+    public void sharedUpTo(long offset, int position) {
+        endOffset = offset;
+        usedBytes = position;
     }
 
     /** Writes the header of a preallocated file: from now on it holds frames. */
@@ -149,7 +172,7 @@ public final class StreamFile {
 
     /** Some of its bytes are not known to be durable. */
     public boolean isBehind() {
-        return header != null && durableBytes < usedBytes;
+        return header != null && durableBytes < usedBytes && !isShared();
     }
 
     /** Bytes that this file's last sync did not cover; the journal may have them. */
@@ -175,7 +198,11 @@ public final class StreamFile {
      * @return whether it did, and so needs another sync
      */
     public boolean mark() throws IOException {
-        boolean marks = header != null && durableBytes == usedBytes && markedBytes != usedBytes;
+        boolean marks =
+                header != null
+                        && durableBytes == usedBytes
+                        && markedBytes != usedBytes
+                        && !isShared();
         if (marks) {
             markedBytes = usedBytes;
             int entries = (int) (endOffset - header.firstOffset());

@@ -32,8 +32,11 @@ public final class DirectoryFormat {
      */
     public static final int LARGE_BATCHES = 2;
 
+    /** The version of a log that may keep small topics in shared files. */
+    public static final int SHARED_FILES = 3;
+
     /** The newest version that this program reads. */
-    public static final int NEWEST = LARGE_BATCHES;
+    public static final int NEWEST = SHARED_FILES;
 
     private static final long MAGIC = 0x5355_524c_4157_4c57L; // "WLWALRUS"
     private static final int COPY_BYTES = 32;

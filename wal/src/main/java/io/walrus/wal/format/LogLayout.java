@@ -35,4 +35,22 @@ public final class LogLayout {
     public static String streamFile(int seq) {
         return HexFormat.of().toHexDigits(seq) + ".log";
     }
+
+    /**
+     * Returns the catalog name of a shared log. No topic can have such a name.
+     *
+     * @param isReserved whether it is for the topics that may use the reserve
+     * @param previousId the stream id of the log that it replaces, or 0
+     */
+    public static String sharedLog(boolean isReserved, long previousId) {
+        return (isReserved ? "#reserved." : "#shared.") + previousId;
+    }
+
+    public static boolean isSharedLog(String name) {
+        return name.startsWith("#");
+    }
+
+    public static boolean isReservedSharedLog(String name) {
+        return name.startsWith("#reserved.");
+    }
 }

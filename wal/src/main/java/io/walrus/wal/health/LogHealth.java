@@ -20,6 +20,7 @@ public final class LogHealth {
                             + " on disk; close and reopen the log");
     private volatile Throwable failure;
     private volatile boolean heard;
+    private volatile boolean isOwedToClose;
 
     /** The directory of a log that was closed; null while it is open. */
     private volatile Path closed;
@@ -82,7 +83,12 @@ public final class LogHealth {
 
     /** The log failed and a caller got the failure. */
     public boolean isReported() {
-        return heard;
+        return heard && !isOwedToClose;
+    }
+
+    /** Background work has met the failure, so it is unknown whether any caller has. */
+    public void reportAtClose() {
+        isOwedToClose = true;
     }
 
     public Throwable failure() {

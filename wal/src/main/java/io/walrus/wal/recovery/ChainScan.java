@@ -28,6 +28,7 @@ final class ChainScan {
     private final boolean[] durableFrom;
     private final List<Gap> gaps = new ArrayList<>();
     private long bytesScanned;
+    private boolean mayFollowLostFrames;
 
     /**
      * A place where entries are lost for good, between whole ones.
@@ -46,6 +47,11 @@ final class ChainScan {
         this.files = files;
         this.blank = blank;
         this.durableFrom = new boolean[files.size() + 1];
+    }
+
+    /** The first file may follow shared frames that a power cut has taken. */
+    void mayFollowLostFrames() {
+        mayFollowLostFrames = true;
     }
 
     /**
@@ -97,7 +103,10 @@ final class ChainScan {
             long first = file.file().firstOffset();
             if (end >= 0 && first > end) {
                 boolean wasThere = isBlankBefore(at) || !isFileMissing(at);
-                boolean lost = isLostWithin(at - 1) || wasThere && isTailLost(at - 1);
+                boolean lost =
+                        at == 0 && mayFollowLostFrames
+                                || isLostWithin(at - 1)
+                                || wasThere && isTailLost(at - 1);
                 if (!durableFrom[at] && lost) {
                     return at;
                 }

@@ -7,17 +7,22 @@ import io.walrus.wal.catalog.CursorStore;
 import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
+import io.walrus.wal.file.SharedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.FailureMark;
 import io.walrus.wal.stream.FileChain;
+import io.walrus.wal.stream.SharedLogs;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Recovers a log: replays its journal into the stream files, then finds the end of each stream.
@@ -31,6 +36,11 @@ public final class LogRecovery {
     private final CursorStore cursors;
     private final RecoveryReportBuilder findings = new RecoveryReportBuilder();
     private final boolean distrusted;
+    private final SharedFiles sharedFiles = new SharedFiles();
+    private final SharedRecovery shared;
+
+    /** The directories of streams. Most small topics have none. */
+    private final Set<String> directories = new HashSet<>();
 
     public LogRecovery(WalOptions options, Disk disk, Catalog catalog, CursorStore cursors) {
         this.options = options;
@@ -38,6 +48,12 @@ public final class LogRecovery {
         this.catalog = catalog;
         this.cursors = cursors;
         this.distrusted = FailureMark.isIn(disk, options.directory());
+        this.shared =
+                new SharedRecovery(
+                        disk,
+                        options.directory().resolve(LogLayout.STREAMS),
+                        findings,
+                        sharedFiles);
         catalog.cut().ifPresent(findings::cut);
     }
 
@@ -54,49 +70,119 @@ public final class LogRecovery {
         }
     }
 
-    /** Puts the streams of the catalogue into a map by name, each with what is left of it. */
-    public void recoverStreams(StreamContext services, Map<String, Stream> streams)
-            throws IOException {
-        for (StreamRecord record : catalog.streams().values()) {
-            var stream = new Stream(services, record.id(), record.name());
-            RecoveredStream found = recover(record, services.files());
-            stream.recovered(
-                    record.startOffset(),
-                    found.endOffset(),
-                    found.timestampMillis(),
-                    record.sealed(),
-                    found.stopped());
-            stream.chain()
-                    .found(
-                            found.files().stream()
-                                    .map(RecoveredFile::file)
-                                    .toArray(StreamFile[]::new),
-                            found.highestSeq());
-            streams.put(record.name(), stream);
-        }
-        removeOrphans(services.streamsDir(), streams);
+    public SharedFiles sharedFiles() {
+        return sharedFiles;
     }
 
-    /** Finds what is left of one stream, and removes what is not. */
+    /** Recovers the shared logs. This must follow the replays and precede the topics. */
+    public void recoverSharedLogs(FileFactory files) throws IOException {
+        Path dir = options.directory().resolve(LogLayout.STREAMS);
+        if (disk.exists(dir)) {
+            directories.addAll(disk.list(dir));
+        }
+        List<StreamRecord> logs =
+                catalog.streams().values().stream()
+                        .filter(record -> LogLayout.isSharedLog(record.name()))
+                        .sorted(Comparator.comparingLong(StreamRecord::id))
+                        .toList();
+        for (StreamRecord log : logs) {
+            int before = findings.damages().size();
+            // Like those of the journal, its findings belong to no topic.
+            RecoveredStream found =
+                    filesOf(new StreamRecord(log.id(), "", false, -1, log.startOffset()), files)
+                            .run();
+            shared.add(
+                    log,
+                    found,
+                    List.copyOf(findings.damages().subList(before, findings.damages().size())));
+        }
+        catalog.skipIdsBelow(shared.idBound());
+    }
+
+    /** Returns the files of the shared logs. */
+    public List<StreamFile> filesOfSharedLogs() {
+        return shared.logs().stream()
+                .flatMap(log -> log.stream().files().stream())
+                .map(RecoveredFile::file)
+                .toList();
+    }
+
+    /** Recovers the shared logs, and puts the topics of the catalogue into a map by name. */
+    public void recoverStreams(
+            StreamContext services, SharedLogs sharedLogs, Map<String, Stream> streams)
+            throws IOException {
+        recoverSharedLogs(sharedLogs.context().files());
+        for (SharedRecovery.Log log : shared.logs()) {
+            sharedLogs
+                    .add(stream(sharedLogs.context(), log.record(), log.stream()), log.isIntact())
+                    .resume(log.scan().lastItems(), log.scan().indexedTo());
+        }
+        for (StreamRecord record : catalog.streams().values()) {
+            if (!LogLayout.isSharedLog(record.name())) {
+                streams.put(
+                        record.name(), stream(services, record, recover(record, services.files())));
+            }
+        }
+        removeOrphans(services.streamsDir());
+    }
+
+    private static Stream stream(
+            StreamContext services, StreamRecord record, RecoveredStream found) {
+        var stream = new Stream(services, record.id(), record.name());
+        stream.recovered(
+                record.startOffset(),
+                found.endOffset(),
+                found.timestampMillis(),
+                record.sealed(),
+                found.stopped());
+        stream.chain().found(found.chain(), found.highestSeq());
+        return stream;
+    }
+
+    /** Finds what is left of one topic, and removes what is not. */
     public RecoveredStream recover(StreamRecord record, FileFactory files) throws IOException {
+        boolean hasDirectory = directories.contains(LogLayout.streamDirectory(record.id()));
+        SharedRecovery.Frames frames = shared.framesOf(record, hasDirectory);
+        long ownStart =
+                frames == null
+                        ? record.startOffset()
+                        : Math.max(record.startOffset(), frames.file().endOffset());
+        RecoveredStream found;
+        if (hasDirectory || record.endOffset() > ownStart) {
+            StreamRecovery own =
+                    filesOf(
+                            new StreamRecord(
+                                    record.id(),
+                                    record.name(),
+                                    record.sealed(),
+                                    record.endOffset(),
+                                    ownStart),
+                            files);
+            if (!shared.hasDamage()) {
+                own.afterIntactSharedLogs(frames != null);
+            }
+            found = own.run();
+        } else {
+            found = new RecoveredStream(List.of(), 0, ownStart, 0, null, null, false, null);
+        }
+        return frames == null ? found : found.after(frames);
+    }
+
+    private StreamRecovery filesOf(StreamRecord record, FileFactory files) {
         return new StreamRecovery(
-                        disk,
-                        files,
-                        record,
-                        LogLayout.streamIn(options.directory(), record.id()),
-                        findings,
-                        distrusted)
-                .run();
+                disk,
+                files,
+                record,
+                LogLayout.streamIn(options.directory(), record.id()),
+                findings,
+                distrusted);
     }
 
     /** Directories of streams that were deleted, or whose creation a power cut took. */
-    private void removeOrphans(Path dir, Map<String, Stream> streams) throws IOException {
-        if (!disk.exists(dir)) {
-            return;
-        }
+    private void removeOrphans(Path dir) throws IOException {
         Set<String> known = new HashSet<>();
-        streams.values().forEach(s -> known.add(LogLayout.streamDirectory(s.id())));
-        for (String name : disk.list(dir)) {
+        catalog.streams().values().forEach(s -> known.add(LogLayout.streamDirectory(s.id())));
+        for (String name : new TreeSet<>(directories)) {
             if (name.matches("[0-9a-f]{16}") && !known.contains(name)) {
                 FileChain.removeDirectory(disk, dir.resolve(name));
             }

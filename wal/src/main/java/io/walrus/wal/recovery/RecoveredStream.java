@@ -1,7 +1,10 @@
 package io.walrus.wal.recovery;
 
+import io.walrus.wal.file.StreamFile;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A stream as recovery leaves it.
@@ -12,6 +15,8 @@ import java.util.List;
  * @param timestampMillis no entry is younger; 0 if the last file did not have to be read
  * @param stopped why it takes no more entries; null if it does
  * @param lost what was written behind the last entry and is no entry; null if there was nothing
+ * @param endsInGarbage what follows the last entry does not look like a write that was never stored
+ * @param shared the frames in a shared log, which precede the files; null if there are none
  */
 public record RecoveredStream(
         List<RecoveredFile> files,
@@ -19,7 +24,30 @@ public record RecoveredStream(
         long endOffset,
         long timestampMillis,
         String stopped,
-        Lost lost) {
+        Lost lost,
+        boolean endsInGarbage,
+        @Nullable StreamFile shared) {
+    /** Returns the stream's chain of files, starting with its shared frames. */
+    public StreamFile[] chain() {
+        List<StreamFile> chain = new ArrayList<>();
+        if (shared != null) {
+            chain.add(shared);
+        }
+        files.forEach(found -> chain.add(found.file()));
+        return chain.toArray(new StreamFile[0]);
+    }
+
+    RecoveredStream after(SharedRecovery.Frames frames) {
+        return new RecoveredStream(
+                files,
+                highestSeq,
+                endOffset,
+                files.isEmpty() ? frames.timestampMillis() : timestampMillis,
+                stopped == null ? frames.stopped() : stopped,
+                lost,
+                endsInGarbage,
+                frames.file());
+    }
 
     /**
      * Where what was lost begins.

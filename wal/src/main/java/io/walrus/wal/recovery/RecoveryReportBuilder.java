@@ -35,4 +35,8 @@ final class RecoveryReportBuilder {
         return new RecoveryReport(
                 topics, filesScanned, bytesScanned, cuts, damages, Duration.ofNanos(tookNanos));
     }
+
+    List<RecoveryReport.Damage> damages() {
+        return damages;
+    }
 }

@@ -46,6 +46,9 @@ final class StreamRecovery {
     private long timestampMillis;
     private RecoveredStream.Lost lost;
     private boolean dropped;
+    private boolean endsInGarbage;
+    private boolean areSharedLogsIntact;
+    private boolean hasSharedFrames;
 
     /**
      * @param distrusted a sync failed here while the machine was up: what a force says of bytes
@@ -65,6 +68,12 @@ final class StreamRecovery {
         this.findings = findings;
         this.dir = dir;
         this.distrusted = distrusted;
+    }
+
+    /** Reports that the shared logs have lost nothing that was durable. */
+    void afterIntactSharedLogs(boolean hasFrames) {
+        areSharedLogsIntact = true;
+        hasSharedFrames = hasFrames;
     }
 
     RecoveredStream run() throws IOException {
@@ -96,7 +105,8 @@ final class StreamRecovery {
         if (dropped || wasEmptied) {
             disk.syncDirectory(dir);
         }
-        return new RecoveredStream(found, highestSeq, endOffset, timestampMillis, stopped, lost);
+        return new RecoveredStream(
+                found, highestSeq, endOffset, timestampMillis, stopped, lost, endsInGarbage, null);
     }
 
     /** The chain does not have these files yet, so nothing else would close them. */
@@ -330,8 +340,15 @@ final class StreamRecovery {
 
     private void findEnd(List<RecoveredFile> found) throws IOException {
         var scan = new ChainScan(disk, found, blank);
+        // A topic's first file starts after its start offset only if shared frames preceded it.
+        if (areSharedLogsIntact
+                && !found.isEmpty()
+                && (hasSharedFrames || found.get(0).file().seq() == 1)) {
+            scan.mayFollowLostFrames();
+        }
         int kept = scan.run(record.startOffset());
         FrameScan last = kept == 0 ? null : scan.scan(kept - 1);
+        endsInGarbage = last != null && !last.isTailLost();
         RecoveredStream.Lost first = lost(found, kept, last);
         lost = first == null ? lost : first;
         for (int at = found.size() - 1; at >= kept; at--) {

@@ -19,4 +19,9 @@ public interface AckPolicy {
     default void await(PendingCommit pending) {
         pending.await();
     }
+
+    /** Whether every frame must be submitted, so that it is copied to the journal. */
+    default boolean isJournaled() {
+        return false;
+    }
 }

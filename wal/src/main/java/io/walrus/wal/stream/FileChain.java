@@ -5,6 +5,7 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
+import io.walrus.wal.file.SharedFrames;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
@@ -37,7 +38,7 @@ public final class FileChain {
 
     private final StreamContext engine;
     private final long streamId;
-    private final Path dir;
+
     private final boolean isReserved;
     private final Retention limits;
 
@@ -47,6 +48,8 @@ public final class FileChain {
     private volatile StreamFile[] files = NONE;
     private CompletableFuture<StreamFile> next;
     private int lastSeq;
+    private boolean startsSmall;
+    private volatile boolean borrows;
 
     /** The directory's own entry is not synced. */
     private volatile boolean nameDirty;
@@ -62,11 +65,40 @@ public final class FileChain {
         this.isReserved = isReserved;
         this.engine = engine;
         this.streamId = streamId;
-        this.dir = engine.streamsDir().resolve(LogLayout.streamDirectory(streamId));
     }
 
     public Path dir() {
-        return dir;
+        return engine.streamsDir().resolve(LogLayout.streamDirectory(streamId));
+    }
+
+    /** Whether the stream has never had a file of its own, so that its frames may be shared. */
+    boolean mayShare() {
+        return lastSeq == 0 && engine.shared() != null;
+    }
+
+    /** Whether the stream starts with frames in a shared log. */
+    public boolean hasSharedFrames() {
+        StreamFile[] now = files;
+        return now.length > 0 && now[0].isShared();
+    }
+
+    boolean hasRetention() {
+        return !limits.equals(Retention.FOREVER);
+    }
+
+    boolean mayUseReserve() {
+        return isReserved || borrows;
+    }
+
+    /** Lets the next appends use the reserve of a full disk, or ends that. */
+    void borrow(boolean value) {
+        borrows = value;
+    }
+
+    /** Makes the next file as small as a stream's first. */
+    void startSmall() throws IOException {
+        discardAhead();
+        startsSmall = true;
     }
 
     public boolean isNameDirty() {
@@ -142,7 +174,9 @@ public final class FileChain {
 
     private int sizeAfter(int sizeBytes) {
         int size = engine.files().sizeAfter(sizeBytes);
-        return isReserved ? Math.min(RESERVED_FILE_BYTES_MAX, size) : size;
+        return isReserved && engine.shared() != null
+                ? Math.min(RESERVED_FILE_BYTES_MAX, size)
+                : size;
     }
 
     /** Creates a file on an engine thread. */
@@ -171,7 +205,10 @@ public final class FileChain {
         if (last != null) {
             last.bytes().releaseBuffer();
         }
-        StreamFile made = take(last == null ? 0 : last.sizeBytes(), paddedFrameBytes);
+        int lastBytes =
+                last == null || startsSmall ? 0 : Math.max(last.sizeBytes(), last.usedBytes());
+        startsSmall = false;
+        StreamFile made = take(lastBytes, paddedFrameBytes);
         begin(made, firstOffset, createdMillis);
         StreamFile[] longer = Arrays.copyOf(files, files.length + 1);
         longer[files.length] = made;
@@ -248,13 +285,14 @@ public final class FileChain {
     }
 
     private StreamFile prepare(int seq, int size, int needed) throws IOException {
-        if (!isReserved) {
+        if (!mayUseReserve()) {
             engine.reserve().requireWhole();
         }
+        Path dir = dir();
         Disk disk = engine.disk();
         if (!directoryMade) {
             try {
-                makeDirectory(disk);
+                makeDirectory(disk, dir);
             } catch (IOException failed) {
                 throw DiskErrors.of("create a directory", dir, failed);
             }
@@ -265,7 +303,7 @@ public final class FileChain {
     }
 
     /** The directory may exist from an earlier attempt. It is synced before its files count. */
-    private void makeDirectory(Disk disk) throws IOException {
+    private void makeDirectory(Disk disk, Path dir) throws IOException {
         if (!disk.exists(dir)) {
             nameDirty = true;
             disk.createDirectory(dir);
@@ -306,6 +344,10 @@ public final class FileChain {
             count++;
         }
         files = Arrays.copyOfRange(now, count, now.length);
+        SharedFrames shared = files.length == 0 ? null : files[0].shared();
+        if (shared != null) {
+            shared.dropBefore(offset);
+        }
         return Arrays.copyOf(now, count);
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.wal.stream;
 
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.format.SharedRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -128,6 +129,35 @@ public sealed interface FrameBody {
                 lengthAt += FrameFormat.LENGTH_BYTES;
                 payloadAt += length;
             }
+        }
+    }
+
+    /** A topic's frame as an entry of a shared log. */
+    record Shared(SharedRecord record, FrameBody body) implements FrameBody {
+        @Override
+        public int count() {
+            return 1;
+        }
+
+        @Override
+        public int flags() {
+            return 0;
+        }
+
+        @Override
+        public int bytes() {
+            return SharedRecord.BYTES + body.bytes();
+        }
+
+        @Override
+        public long payloadBytes() {
+            return bytes();
+        }
+
+        @Override
+        public void put(ByteBuffer to, int at) {
+            record.write(to, at);
+            body.put(to, at + SharedRecord.BYTES);
         }
     }
 }

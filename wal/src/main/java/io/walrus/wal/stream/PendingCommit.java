@@ -21,7 +21,7 @@ public final class PendingCommit {
     /** Whose frame or cursor; null for a bare sync. */
     public final Stream stream;
 
-    /** The frame's file, or null. */
+    /** The frame's file. It is null if there is no frame, or if a shared log has submitted it. */
     public StreamFile file;
 
     public int position;

@@ -8,6 +8,7 @@ import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.LittleEndian;
+import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.LogHealth;
 import java.io.IOException;
@@ -34,7 +35,7 @@ public final class Stream implements FileIo.Ends {
     /** It may use the reserve of a full disk. */
     private final boolean isReserved;
 
-    private final ReentrantLock lock = new ReentrantLock();
+    final ReentrantLock lock = new ReentrantLock();
     private final CRC32C crc = new CRC32C();
 
     /** Futures that are not completed; incremented under the lock only. */
@@ -63,7 +64,7 @@ public final class Stream implements FileIo.Ends {
         this.engine = engine;
         this.id = id;
         this.name = name;
-        this.isReserved = engine.reserve().isFor(name);
+        this.isReserved = engine.reserve().isFor(name) || LogLayout.isReservedSharedLog(name);
         this.chain = new FileChain(engine, id, isReserved, engine.retention().apply(name));
     }
 
@@ -144,8 +145,13 @@ public final class Stream implements FileIo.Ends {
             return null;
         }
         try {
+            if (stepsBack(body, timeOf(body))) {
+                return null;
+            }
+            if (chain.mayShare()) {
+                return engine.shared().atOnce(this, body, () -> appendAsync(body, true));
+            }
             return takesAtOnce(FrameFormat.HEADER_BYTES + body.bytes())
-                            && !stepsBack(body, timeOf(body))
                     ? appendAsync(body, true)
                     : null;
         } finally {
@@ -153,7 +159,7 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
-    private boolean takesAtOnce(int frameBytes) {
+    boolean takesAtOnce(int frameBytes) {
         StreamFile file = chain.last();
         return chain.hasRoom(nextOffset, FrameFormat.padded(frameBytes))
                 && file.isFilledTo(file.usedBytes() + frameBytes)
@@ -192,7 +198,36 @@ public final class Stream implements FileIo.Ends {
     /** Writes the frame to its file; it is not visible yet. */
     private StreamFile write(FrameBody body) {
         requireWritable();
+        if (chain.mayShare() && writeShared(body)) {
+            return chain.last();
+        }
         return isReserved ? engine.reserve().lend(() -> writeFrame(body)) : writeFrame(body);
+    }
+
+    /** Returns false if the frame belongs in a file of the stream's own. */
+    private boolean writeShared(FrameBody body) {
+        long millis = timeOf(body);
+        if (stepsBack(body, millis)
+                || !engine.shared().append(this, body, Math.max(lastTimestampMillis, millis))) {
+            return false;
+        }
+        date(body, millis);
+        nextOffset += body.count();
+        return true;
+    }
+
+    /** Appends to a shared log, under its lock. Nobody waits: topics have their own commits. */
+    StreamFile appendUnawaited(FrameBody body) {
+        StreamFile file =
+                chain.mayUseReserve()
+                        ? engine.reserve().lend(() -> writeFrame(body))
+                        : writeFrame(body);
+        if (engine.acks().isJournaled()) {
+            submit(PendingCommit.async(this, null), file, body);
+        } else {
+            acked(nextOffset, body.count(), body.payloadBytes());
+        }
+        return file;
     }
 
     private StreamFile writeFrame(FrameBody body) {
@@ -255,7 +290,7 @@ public final class Stream implements FileIo.Ends {
         engine.health().requireOpen();
     }
 
-    private void extend(int paddedBytes, long notBeforeMillis) throws IOException {
+    void extend(int paddedBytes, long notBeforeMillis) throws IOException {
         // Retention takes the date of a file as the latest date of the entries before it.
         long createdMillis = Math.max(engine.clock().nowMillis(), notBeforeMillis);
         try {
@@ -276,10 +311,7 @@ public final class Stream implements FileIo.Ends {
         ByteBuffer to = reserve(file, position, frameBytes);
         int at = file.bytes().index(position);
         body.put(to, at + FrameFormat.HEADER_BYTES);
-        lastTimestampMillis = Math.max(lastTimestampMillis, millis);
-        if (firstDatedOffset > nextOffset && !body.hasTimestamp()) {
-            firstDatedOffset = nextOffset;
-        }
+        date(body, millis);
         FrameFormat.seal(
                 to,
                 viewOf(to),
@@ -301,10 +333,17 @@ public final class Stream implements FileIo.Ends {
         }
     }
 
+    private void date(FrameBody body, long millis) {
+        lastTimestampMillis = Math.max(lastTimestampMillis, millis);
+        if (firstDatedOffset > nextOffset && !body.hasTimestamp()) {
+            firstDatedOffset = nextOffset;
+        }
+    }
+
     /** Reopens the file if it was closed; if that fails, nothing is written. */
     private ByteBuffer reserve(StreamFile file, int position, int frameBytes) {
         try {
-            if (!isReserved && !file.isFilledTo(position + frameBytes)) {
+            if (!file.isFilledTo(position + frameBytes) && !chain.mayUseReserve()) {
                 engine.reserve().requireWhole();
             }
             return file.reserve(position, frameBytes, engine.clock().wall());
@@ -324,8 +363,7 @@ public final class Stream implements FileIo.Ends {
         return view;
     }
 
-    private PendingCommit submit(PendingCommit pending, StreamFile file, FrameBody body)
-            throws WalException {
+    private void attachFrame(PendingCommit pending, StreamFile file, FrameBody body) {
         int frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
         pending.file = file;
         pending.position = file.usedBytes() - FrameFormat.padded(frameBytes);
@@ -337,6 +375,14 @@ public final class Stream implements FileIo.Ends {
             pending.frame =
                     LittleEndian.allocate(frameBytes).put(0, viewed, pending.at, frameBytes);
             pending.at = 0;
+        }
+    }
+
+    private PendingCommit submit(PendingCommit pending, StreamFile file, FrameBody body) {
+        if (file.isShared()) {
+            pending.frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
+        } else {
+            attachFrame(pending, file, body);
         }
         pending.endOffset = nextOffset;
         pending.count = body.count();

@@ -9,6 +9,7 @@ import io.walrus.wal.health.LogHealth;
 import io.walrus.wal.thread.EnginePool;
 import java.nio.file.Path;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What every stream of a log shares.
@@ -29,6 +30,7 @@ import java.util.function.Function;
  * @param clock dates entries and files
  * @param retention returns the limits of a topic
  * @param observer gets notified of appends
+ * @param shared stores the frames of small topics; null in the context of a shared log itself
  */
 public record StreamContext(
         Disk disk,
@@ -45,4 +47,30 @@ public record StreamContext(
         java.util.function.IntSupplier salts,
         LogClock clock,
         Function<String, Retention> retention,
-        WalObserver observer) {}
+        WalObserver observer,
+        @Nullable SharedLogs shared) {
+    /** Returns this context for topics, which may use the given shared logs. */
+    public StreamContext forTopics(
+            FileFactory topicFiles,
+            Function<String, Retention> limits,
+            WalObserver events,
+            SharedLogs logs) {
+        return new StreamContext(
+                disk,
+                streamsDir,
+                topicFiles,
+                reserve,
+                preparer,
+                maker,
+                health,
+                acks,
+                completer,
+                inFlight,
+                dirty,
+                salts,
+                clock,
+                limits,
+                events,
+                logs);
+    }
+}

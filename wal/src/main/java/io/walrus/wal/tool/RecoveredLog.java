@@ -7,11 +7,14 @@ import io.walrus.wal.WalOptions;
 import io.walrus.wal.catalog.Catalog;
 import io.walrus.wal.catalog.CatalogScan;
 import io.walrus.wal.catalog.StreamRecord;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FileHandleCache;
+import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.WriteBuffers;
+import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.recovery.RecoveredStream;
@@ -40,6 +43,7 @@ final class RecoveredLog implements Closeable {
     private final CursorCheck cursors;
     private final LogRecovery recovery;
     private final FileFactory files;
+    private final long openedMillis = System.currentTimeMillis();
 
     /** How many files there are, and their bytes on the disk. */
     record Files(int count, long bytes) {}
@@ -62,13 +66,19 @@ final class RecoveredLog implements Closeable {
                         WriteBuffers.none());
         recovery.replayTails();
         replayJournal(findings);
+        recovery.recoverSharedLogs(files);
     }
 
     static RecoveredLog open(Disk disk, Path dir, CatalogScan scan, Findings findings)
             throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                var log = new RecoveredLog(disk, dir, scan, findings);
+                var log =
+                        new RecoveredLog(
+                                disk,
+                                dir,
+                                attempt == 1 ? scan : scanAgain(disk, dir, scan),
+                                findings);
                 List<RecoveryReport.Damage> damages = log.recovery.report(0, 0).damages();
                 if (damages.isEmpty() || attempt == ATTEMPTS) {
                     damages.forEach(
@@ -81,6 +91,30 @@ final class RecoveredLog implements Closeable {
                 }
             }
         }
+    }
+
+    /** A running log may have cleaned a shared file since the catalog was read. */
+    private static CatalogScan scanAgain(Disk disk, Path dir, CatalogScan first)
+            throws IOException {
+        boolean isShared = first.streams().keySet().stream().anyMatch(LogLayout::isSharedLog);
+        return isShared
+                ? CatalogScan.of(DirectoryCheck.read(disk, dir.resolve(LogLayout.CATALOG)))
+                : first;
+    }
+
+    /** Returns the totals of the shared files, which belong to no single topic. */
+    TopicScan.Totals sharedTotals() throws IOException {
+        long bytes = 0;
+        List<StreamFile> shared = recovery.filesOfSharedLogs();
+        for (StreamFile file : shared) {
+            bytes += bytesOf(file.path());
+        }
+        return new TopicScan.Totals(shared.size(), bytes, 0, 0, 0);
+    }
+
+    /** Whether a running log has created a file since its shared files were read. */
+    boolean isNewerThanSharedFiles(FileHeader header) {
+        return header.createdMillis() >= openedMillis;
     }
 
     private void replayJournal(Findings findings) throws IOException {
@@ -180,8 +214,9 @@ final class RecoveredLog implements Closeable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         cursors.close();
         catalog.close();
+        Closeables.all(recovery.filesOfSharedLogs().stream().map(StreamFile::bytes).toList());
     }
 }

@@ -37,7 +37,7 @@ final class StatsVerb {
                     "state",
                     "cursors");
         }
-        var all = TopicScan.Totals.NONE;
+        TopicScan.Totals all = log.sharedTotals();
         for (Topic topic : topics) {
             TopicScan.Totals totals = new TopicScan(log, topic, findings).run(0, (bytes, at) -> {});
             all = all.plus(totals);

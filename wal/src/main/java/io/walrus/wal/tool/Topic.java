@@ -2,6 +2,7 @@ package io.walrus.wal.tool;
 
 import io.walrus.wal.catalog.Catalog;
 import io.walrus.wal.catalog.StreamRecord;
+import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.tool.WalTool.StreamWords;
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +25,7 @@ record Topic(StreamRecord stream, StreamWords words, SortedMap<String, Integer> 
      */
     static List<Topic> in(Catalog catalog, Function<String, StreamWords> words, String only) {
         return catalog.streams().values().stream()
+                .filter(it -> !LogLayout.isSharedLog(it.name()))
                 .map(
                         it ->
                                 new Topic(

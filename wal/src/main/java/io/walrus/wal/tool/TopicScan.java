@@ -1,7 +1,10 @@
 package io.walrus.wal.tool;
 
+import io.walrus.wal.WalException;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.ChannelFileIo;
+import io.walrus.wal.file.SharedFrames;
+import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.recovery.FrameScan;
 import io.walrus.wal.recovery.FrameScan.FrameVisitor;
@@ -12,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 
 /** Reads every frame of a topic that recovery keeps, and says what is missing between them. */
 final class TopicScan {
@@ -21,8 +25,6 @@ final class TopicScan {
      * on.
      */
     record Totals(long files, long fileBytes, long entries, long payloadBytes, long endOffset) {
-
-        static final Totals NONE = new Totals(0, 0, 0, 0, 0);
 
         /** Of several topics; they have no end in common. */
         Totals plus(Totals other) {
@@ -57,6 +59,16 @@ final class TopicScan {
         RecoveredLog.Files onDisk = log.filesOf(topic.stream());
         RecoveredStream found = log.recover(topic.stream());
         List<RecoveredFile> files = found.files();
+        StreamFile shared = found.shared();
+        if (shared != null) {
+            readShared(shared, fromOffset, visitor);
+        }
+        if (shared != null
+                && !files.isEmpty()
+                && files.get(0).header() != null
+                && log.isNewerThanSharedFiles(files.get(0).header())) {
+            nextOffset = files.get(0).header().firstOffset();
+        }
         int at = 0;
         for (; at < files.size() && !stopped; at++) {
             RecoveredFile next = at + 1 < files.size() ? files.get(at + 1) : null;
@@ -82,6 +94,42 @@ final class TopicScan {
                 entries,
                 payloadBytes,
                 Math.max(nextOffset, topic.stream().startOffset()));
+    }
+
+    private void readShared(StreamFile file, long fromOffset, FrameVisitor visitor)
+            throws IOException {
+        SharedFrames frames = Objects.requireNonNull(file.shared());
+        SharedFrames.View view = frames.view();
+        for (SharedFrames.Slot slot : frames.slotsIn(id -> true)) {
+            long end = slot.firstOffset() + slot.count();
+            if (stopped || (slot.count() > 0 && end <= fromOffset)) {
+                continue;
+            }
+            try {
+                ByteBuffer frame = view.frame(slot);
+                count(frame, 0);
+                visitor.frame(frame, 0);
+            } catch (NoSuchFileException gone) {
+                findings.note(
+                        file.path(), 0, "the running log deleted a shared file during the scan");
+            } catch (WalException lost) {
+                if (lost.kind() != WalException.Kind.DAMAGED) {
+                    throw lost;
+                }
+                if (log.startOffsetNow(topic.stream()) <= slot.firstOffset()
+                        || slot.firstOffset() < topic.stream().startOffset()) {
+                    damaged(
+                            lost.file(),
+                            lost.position(),
+                            slot.count() == 0
+                                    ? "a shared file is damaged, and may have held the entries from %d on"
+                                            .formatted(end)
+                                    : "entries %d to %d are lost in a shared file"
+                                            .formatted(slot.firstOffset(), end - 1));
+                }
+            }
+        }
+        nextOffset = file.endOffset();
     }
 
     /** No further file is read. */

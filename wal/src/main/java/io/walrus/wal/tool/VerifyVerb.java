@@ -16,7 +16,7 @@ final class VerifyVerb {
     static void run(RecoveredLog log, List<Topic> topics, Findings findings, PrintStream out)
             throws IOException {
         Set<String> names = new HashSet<>();
-        var all = TopicScan.Totals.NONE;
+        TopicScan.Totals all = log.sharedTotals();
         for (Topic topic : topics) {
             all = all.plus(new TopicScan(log, topic, findings).run(0, (bytes, at) -> {}));
             names.add(topic.words().topic());

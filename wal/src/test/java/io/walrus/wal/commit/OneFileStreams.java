@@ -87,7 +87,8 @@ final class OneFileStreams {
                 null,
                 null,
                 topic -> Retention.FOREVER,
-                WalObserver.NONE);
+                WalObserver.NONE,
+                null);
     }
 
     /** As an append does: under the stream's lock, and told as dirty. */

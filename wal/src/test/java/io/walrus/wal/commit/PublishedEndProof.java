@@ -85,7 +85,8 @@ public final class PublishedEndProof {
                                         Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
                                         new ThreadedRuntime()),
                                 topic -> Retention.FOREVER,
-                                WalObserver.NONE),
+                                WalObserver.NONE,
+                                null),
                         1,
                         "topic");
         append();

@@ -89,9 +89,9 @@ class DirectoryLockTest {
     @Test
     void aNewerFormatIsRefusedUntouched() throws IOException {
         disk.createDirectories(DIR);
-        disk.put(FORMAT, DirectoryFormat.bytesOf(3, 5).array());
+        disk.put(FORMAT, DirectoryFormat.bytesOf(4, 5).array());
         disk.put(DIR.resolve("catalog.log"), new byte[] {1, 2, 3});
-        assertRefused(Kind.NEWER_VERSION, "has format 3", options);
+        assertRefused(Kind.NEWER_VERSION, "has format 4", options);
     }
 
     @ParameterizedTest

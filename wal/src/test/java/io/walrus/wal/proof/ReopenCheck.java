@@ -9,6 +9,7 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.proof.TopicModel.Presence;
+import io.walrus.wal.sim.LogPaths;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -52,9 +53,24 @@ final class ReopenCheck {
         checkStart(topic);
         long floor = crash == Crash.POWER ? topic.durableEnd : topic.end();
         long end = wal.endOffset(topic.name);
+        // A cut in a shared file names no topic, because it cannot tell whose records it removed.
         boolean toldCut =
-                wal.recovery().cuts().stream().anyMatch(cut -> cut.topic().equals(topic.name));
-        topic.reopened(crash, end, toldCut && !readsAreDurable);
+                wal.recovery().cuts().stream()
+                        .anyMatch(
+                                cut ->
+                                        cut.topic().equals(topic.name)
+                                                || (cut.topic().isEmpty()
+                                                        && LogPaths.isBelow(
+                                                                cut.file(), "streams")));
+        // Rot in records that no index lists hides the end of a topic, which must then be reported.
+        boolean toldUnknownEnd =
+                wal.recovery().damages().stream()
+                        .anyMatch(
+                                damage ->
+                                        damage.topic().equals(topic.name)
+                                                && damage.offset() == end
+                                                && damage.what().contains("may have held"));
+        topic.reopened(crash, end, (toldCut && !readsAreDurable) || toldUnknownEnd);
         assertThat(wal.entryCount(topic.name))
                 .as("count of " + topic.name)
                 .isEqualTo(end - topic.start);

@@ -10,12 +10,15 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.WalOptions;
+import io.walrus.wal.catalog.CatalogScan;
 import io.walrus.wal.disk.Disk;
+import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.proof.TopicModel.Presence;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,6 +72,8 @@ public final class Simulation {
 
     private boolean full;
 
+    private int sharedAbove = Integer.MAX_VALUE;
+
     public Simulation(long seed, BiFunction<WalOptions, Disk, Wal> opener) {
         this(new Random(seed * 0x9e3779b97f4a7c15L), seed, opener);
     }
@@ -92,6 +97,11 @@ public final class Simulation {
         disk = new SimulatedDisk(random.nextLong());
     }
 
+    /** Makes topics start in shared files if there are more than this many. */
+    public void shareFilesAbove(int count) {
+        sharedAbove = count;
+    }
+
     /** The same short life each time, whose power goes in the middle of one certain call. */
     public static final class Script {
 
@@ -104,6 +114,12 @@ public final class Simulation {
                 BiFunction<WalOptions, Disk, Wal> opener) {
             simulation =
                     new Simulation(new Random(seed), Setting.scripted(policy, backend), opener);
+        }
+
+        /** Makes all topics start in shared files. */
+        public Script sharingFiles() {
+            simulation.shareFilesAbove(0);
+            return this;
         }
 
         /**
@@ -124,6 +140,7 @@ public final class Simulation {
         disk.cutPowerAfter(calls);
         try {
             wal = opener.apply(setting.options(), disk);
+            wal.shareFilesAbove(sharedAbove);
             complete("opened");
             scriptedSteps();
         } catch (WalException refused) {
@@ -653,6 +670,18 @@ public final class Simulation {
     }
 
     private void flipBit() {
+        boolean hasFlipped;
+        // The disk's lock keeps the cleaner from deleting the chosen file.
+        synchronized (disk) {
+            hasFlipped = flipSomeBit();
+        }
+        if (hasFlipped) {
+            // Rot comes to light when bytes are read from the medium again.
+            restart(random.nextBoolean() ? Crash.POWER : Crash.PROCESS);
+        }
+    }
+
+    private boolean flipSomeBit() {
         List<Map.Entry<Path, byte[]>> files = new ArrayList<>();
         disk.files(path -> LogPaths.isBelow(path, "streams"))
                 .forEach(
@@ -662,12 +691,12 @@ public final class Simulation {
                             }
                         });
         if (files.isEmpty()) {
-            return;
+            return false;
         }
         Map.Entry<Path, byte[]> file = files.get(random.nextInt(files.size()));
         int owner = Payloads.ownerOf(file.getValue());
         if (owner < 0 || topics.size() <= owner || topics.get(owner).presence != Presence.PRESENT) {
-            return;
+            return false;
         }
         int used = file.getValue().length;
         while (64 < used && file.getValue()[used - 1] == 0) {
@@ -676,10 +705,28 @@ public final class Simulation {
         int at = 64 + random.nextInt(Math.max(1, used - 64));
         int bit = random.nextInt(8);
         complete("bit %d of byte %d of %s flips".formatted(bit, at, file.getKey()));
-        topics.get(owner).flipped();
+        if (isOfSharedLog(file.getKey())) {
+            topics.forEach(TopicModel::flipped);
+        } else {
+            topics.get(owner).flipped();
+        }
         disk.flipBit(file.getKey(), at * 8L + bit);
-        // Rot comes to light when bytes are read from the medium again.
-        restart(random.nextBoolean() ? Crash.POWER : Crash.PROCESS);
+        return true;
+    }
+
+    private boolean isOfSharedLog(Path file) {
+        byte[] catalog =
+                disk.files(path -> path.endsWith(LogLayout.CATALOG))
+                        .get(Setting.DIR.resolve(LogLayout.CATALOG));
+        return CatalogScan.of(ByteBuffer.wrap(catalog).order(ByteOrder.LITTLE_ENDIAN))
+                .streams()
+                .values()
+                .stream()
+                .anyMatch(
+                        stream ->
+                                LogLayout.isSharedLog(stream.name())
+                                        && file.startsWith(
+                                                LogLayout.streamIn(Setting.DIR, stream.id())));
     }
 
     // ---- restarts
@@ -758,6 +805,7 @@ public final class Simulation {
     private boolean isOpened(boolean troubled) {
         try {
             wal = opener.apply(setting.options(), disk);
+            wal.shareFilesAbove(sharedAbove);
             return true;
         } catch (WalException refused) {
             assertThat(refused.kind())

@@ -57,7 +57,7 @@ class NewerVersionTest {
         assertThat(refused.kind()).isEqualTo(WalException.Kind.NEWER_VERSION);
         assertThat(refused)
                 .hasMessageContaining(
-                        dir + " has format 99, but this version reads only formats up to 2")
+                        dir + " has format 99, but this version reads only formats up to 3")
                 .hasMessageContaining("Use the version of Walrus that wrote it");
         assertThat(contents()).isEqualTo(before);
     }

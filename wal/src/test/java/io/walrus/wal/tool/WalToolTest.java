@@ -431,8 +431,8 @@ class WalToolTest {
     @Test
     void aNewerFormatIsLeftAlone() throws IOException {
         Files.write(
-                file("format.walrus"), io.walrus.wal.format.DirectoryFormat.bytesOf(3, 0).array());
+                file("format.walrus"), io.walrus.wal.format.DirectoryFormat.bytesOf(4, 0).array());
         assertThat(run("verify", log())).isEqualTo(WalTool.MISUSED);
-        assertThat(err).contains("has format 3");
+        assertThat(err).contains("has format 4");
     }
 }
