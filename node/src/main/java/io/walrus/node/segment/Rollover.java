@@ -114,6 +114,13 @@ public final class Rollover {
                 .orElseGet(() -> CompletableFuture.completedStage(null));
     }
 
+    /** Whether too few replicas of a segment are live, although a new one could have enough. */
+    boolean needsOtherReplicas(SegmentMetadata segment) {
+        Set<Integer> live = liveNodes.get();
+        return live.size() >= segment.ackQuorum()
+                && segment.replicas().stream().filter(live::contains).count() < segment.ackQuorum();
+    }
+
     /** Queues a rollover that no client is waiting for. */
     public void startInBackground(StoredSegment segment) {
         current(segment)

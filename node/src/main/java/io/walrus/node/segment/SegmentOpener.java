@@ -82,9 +82,16 @@ public final class SegmentOpener implements SegmentDemand {
     /** Whatever the outcome is, only the view decides whether the writer may be opened. */
     private CompletionStage<?> use(StoredSegment segment) {
         SegmentMetadata known = requireLed(segment);
-        return known.isUnused()
-                ? metadata.propose(new UseSegment(segment.id(), known.epoch()))
-                : CompletableFuture.completedStage(null);
+        if (!known.isUnused()) {
+            return CompletableFuture.completedStage(null);
+        }
+        if (rollover.needsOtherReplicas(known)) {
+            // The move waits for the cursor, which may be waiting for this call.
+            rollover.start(segment);
+            throw new RefusedException(
+                    ErrorCode.NO_LEADER, segment + " is moving to live nodes; try again");
+        }
+        return metadata.propose(new UseSegment(segment.id(), known.epoch()));
     }
 
     private CompletionStage<Void> openWriter(StoredSegment segment) {
