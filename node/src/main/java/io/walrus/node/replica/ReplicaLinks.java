@@ -15,6 +15,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +44,9 @@ final class ReplicaLinks {
 
     /** By node, so that a node that is down is logged once and not for each of its segments. */
     private final Map<Integer, FailureLog> unanswered = new ConcurrentHashMap<>();
+
+    /** What each segment does when a silent node answers again. Guarded by this object's lock. */
+    private final Map<Integer, Map<StoredSegment, Runnable>> awaiting = new HashMap<>();
 
     ReplicaLinks(
             int self,
@@ -98,6 +103,48 @@ final class ReplicaLinks {
     /** Whether the last request to that node got no reply. */
     boolean isSilent(int node) {
         return unanswered.containsKey(node);
+    }
+
+    /**
+     * If the node is silent, runs the task once it answers again. All tasks for a node share one
+     * repeated request, so the cost of an outage does not depend on the number of segments.
+     *
+     * @return false if the node is not silent; the task is then discarded
+     */
+    boolean awaitNode(int node, StoredSegment segment, Runnable task) {
+        if (!isSilent(node)) {
+            return false;
+        }
+        synchronized (this) {
+            if (!awaiting.containsKey(node)) {
+                scheduler.schedule(0, () -> probe(node, segment));
+            }
+            awaiting.computeIfAbsent(node, first -> new LinkedHashMap<>()).put(segment, task);
+        }
+        return true;
+    }
+
+    synchronized void stopAwaiting(int node, StoredSegment segment) {
+        awaiting.getOrDefault(node, new HashMap<>()).remove(segment);
+    }
+
+    /** Every release answers this read, and an error is as good a sign of life as an entry. */
+    private void probe(int node, StoredSegment segment) {
+        var read = new Command.Raw(segment.topic().name(), segment.number(), 0, 1);
+        askUntil(node, segment, read, () -> !isSilent(node) || !isAwaited(node), failure -> {})
+                .whenComplete((reply, over) -> scheduler.schedule(0, () -> resumeAll(node)));
+    }
+
+    private synchronized boolean isAwaited(int node) {
+        return !awaiting.getOrDefault(node, Map.of()).isEmpty();
+    }
+
+    private void resumeAll(int node) {
+        Map<StoredSegment, Runnable> tasks;
+        synchronized (this) {
+            tasks = awaiting.remove(node);
+        }
+        tasks.values().forEach(Runnable::run);
     }
 
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */

@@ -44,6 +44,12 @@ final class ReplicaSender {
 
         /** Whole writes from an offset on; none if they are not synced yet. */
         CompletionStage<List<Buffer>> read(long offset, int bytesMax);
+
+        /**
+         * Returns false unless the replica's node has stopped answering. In that case, the task
+         * runs later, on another thread, once the node answers again.
+         */
+        boolean awaitNode(Runnable task);
     }
 
     private final Line line;
@@ -110,13 +116,19 @@ final class ReplicaSender {
             if (isClosed) {
                 return;
             }
-            if (!isBehind && inFlightBytes <= inFlightBytesMax()) {
+            if (!isBehind && inFlightBytes <= inFlightBytesMax() && !waitsForNode()) {
                 send(offset, to, entries, bytes);
                 return;
             }
             isBehind = true;
         }
         catchUp();
+    }
+
+    /** Under the lock. A node that is down costs no timer and no read of the log per segment. */
+    private boolean waitsForNode() {
+        isPausing = isPausing || line.awaitNode(this::goOn);
+        return isPausing;
     }
 
     private long inFlightBytesMax() {
@@ -201,7 +213,7 @@ final class ReplicaSender {
                 isBehind = false;
                 return;
             }
-            if (inFlightBytes > inFlightBytesMax() / 2) {
+            if (inFlightBytes > inFlightBytesMax() / 2 || waitsForNode()) {
                 return;
             }
             isReading = true;

@@ -182,6 +182,7 @@ final class ReplicaSet implements ReplicaFeed {
     void close() {
         isClosed = true;
         senders.values().forEach(ReplicaSender::close);
+        senders.keySet().forEach(replica -> links.stopAwaiting(replica.node(), segment));
     }
 
     private final class LineTo implements ReplicaSender.Line {
@@ -206,6 +207,11 @@ final class ReplicaSet implements ReplicaFeed {
         @Override
         public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
             return log.raw(segment, offset, bytesMax).thenApply(TimedEntry::writeAll);
+        }
+
+        @Override
+        public boolean awaitNode(Runnable task) {
+            return links.awaitNode(node, segment, task);
         }
     }
 }

@@ -31,6 +31,8 @@ final class ReplicaSenderTest {
     private long told;
 
     private boolean isDown;
+    private boolean isSilent;
+    private final Deque<Runnable> awaitingNode = new ArrayDeque<>();
     private Random loss = new Random(0);
     private double lossRate;
 
@@ -64,6 +66,23 @@ final class ReplicaSenderTest {
 
         assertThat(replica).isEqualTo(log);
         assertThat(budget.freeBytes()).isZero();
+    }
+
+    @Test
+    void sendsNothingToASilentNodeUntilItAnswersAgain() {
+        isSilent = true;
+        write(3);
+        write(4);
+        scheduler.advance(10_000);
+        assertThat(network).isEmpty();
+        assertThat(awaitingNode).hasSize(1);
+        assertThat(sender.isLagging()).isTrue();
+
+        isSilent = false;
+        awaitingNode.remove().run();
+        deliver();
+        assertThat(replica).isEqualTo(log);
+        assertThat(told).isEqualTo(7);
     }
 
     @Test
@@ -193,6 +212,11 @@ final class ReplicaSenderTest {
                         }
                     });
             return reply.future();
+        }
+
+        @Override
+        public boolean awaitNode(Runnable task) {
+            return isSilent && awaitingNode.add(task);
         }
 
         private void store(long offset, List<Buffer> entries) {

@@ -105,8 +105,15 @@ public record Hello(
         }
     }
 
+    /** This runs for every request, so it does not split the whole challenge. */
     private Optional<String> more(String key) {
-        return all(key).findFirst();
+        int at = challenge.indexOf(";" + key + "=");
+        if (at < 0) {
+            return Optional.empty();
+        }
+        int end = challenge.indexOf(';', at + 1);
+        return Optional.of(
+                challenge.substring(at + key.length() + 2, end < 0 ? challenge.length() : end));
     }
 
     private Stream<String> all(String key) {
