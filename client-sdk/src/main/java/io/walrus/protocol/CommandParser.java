@@ -14,6 +14,8 @@ public final class CommandParser {
 
     private final TopicCache names = new TopicCache();
 
+    private final RepeatedPut repeated = new RepeatedPut();
+
     /** Creates a parser. */
     public CommandParser() {}
 
@@ -22,6 +24,18 @@ public final class CommandParser {
      * slices of {@code bytes}.
      */
     public Request parse(Buffer bytes, int start, int end) {
+        Command.Put again = repeated.parse(bytes, start, end);
+        if (again != null) {
+            return again;
+        }
+        Request request = parseWords(bytes, start, end);
+        if (request instanceof Command.Put put) {
+            repeated.saw(put.topic());
+        }
+        return request;
+    }
+
+    private Request parseWords(Buffer bytes, int start, int end) {
         Verb verb = VerbIndex.ofKey(verbKey(bytes, start, end));
         Words words = new Words(bytes, start, end);
         if (verb == null) {

@@ -54,6 +54,30 @@ class CommandParserTest {
     }
 
     @Test
+    void earlierRequestsDoNotChangeHowAPutIsParsed() {
+        List<String> bodies =
+                List.of(
+                        "PUT orders-2026 a b",
+                        "PUT orders-2026 ",
+                        "PUT orders-2026",
+                        "PUT orders-20261 a",
+                        "PUT orders-2027 a",
+                        "PUT Orders-2026 a",
+                        "PUT orders-2026@1 a",
+                        "GET orders-2026 a",
+                        "PUT t a");
+        var parser = new CommandParser();
+        for (String repeated : bodies) {
+            for (String next : bodies) {
+                for (String body : List.of(repeated, repeated, repeated, next)) {
+                    Buffer frame = latin("<" + body + " >");
+                    assertThat(parser.parse(frame, 1, frame.length() - 2)).isEqualTo(request(body));
+                }
+            }
+        }
+    }
+
+    @Test
     void payloadIsTakenByteForByte() {
         Buffer body = latin("PUT t  \r\n\0\u00ff ");
 

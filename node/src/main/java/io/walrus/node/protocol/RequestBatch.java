@@ -242,10 +242,13 @@ final class RequestBatch {
      */
     boolean writeReady(Buffer out) {
         while (hasReady()) {
-            ReplyWriter.append(out, replies[written]);
-            replies[written] = null;
-            Request request = requests.get(written++);
-            if (request instanceof Refusal refusal && refusal.closesConnection()) {
+            int index = written++;
+            Reply reply = replies[index];
+            replies[index] = null;
+            ReplyWriter.append(out, reply);
+            if (reply instanceof Reply.Err
+                    && requests.get(index) instanceof Refusal refusal
+                    && refusal.closesConnection()) {
                 return true;
             }
         }
