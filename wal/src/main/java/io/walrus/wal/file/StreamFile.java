@@ -25,6 +25,9 @@ public final class StreamFile {
     /** A stream is slow if its last fill has lasted so long. */
     private static final long SLOW_MILLIS = 4;
 
+    /** The minimum that a file with a large write buffer is filled ahead of its frames. */
+    private static final int AHEAD_BYTES = 256 << 10;
+
     private final Path path;
     private final int seq;
     private final int sizeBytes;
@@ -43,8 +46,14 @@ public final class StreamFile {
 
     private int markedBytes;
 
+    /** Held while zeros are written. They go above {@link #filledBytes}, and frames go below. */
+    private final Object filling = new Object();
+
     /** The disk has allocated every byte below. */
-    private int filledBytes;
+    private volatile int filledBytes;
+
+    /** How far {@link #fillAhead} may go. */
+    private volatile int aheadBytes;
 
     private long filledAtMillis;
 
@@ -112,25 +121,74 @@ public final class StreamFile {
      */
     public ByteBuffer reserve(int position, int length, Clock clock) throws IOException {
         if (!isFilledTo(position + length)) {
-            long nowMillis = clock.millis();
-            long wanted = Math.max(position + length, fillGoal(nowMillis));
-            int to = (int) Math.min(sizeBytes, wanted);
-            bytes.fill(filledBytes, to);
-            filledBytes = to;
-            filledAtMillis = nowMillis;
+            fill(position + length, clock.millis());
         }
         return bytes.reserve(position, length);
     }
 
+    private void fill(int neededBytes, long nowMillis) throws IOException {
+        synchronized (filling) {
+            if (!isFilledTo(neededBytes)) {
+                fillTo(Math.max(neededBytes, fillGoal(nowMillis)));
+                filledAtMillis = nowMillis;
+            }
+        }
+    }
+
+    private void fillTo(long wantedBytes) throws IOException {
+        int to = (int) Math.min(sizeBytes, wantedBytes);
+        bytes.fill(filledBytes, to);
+        filledBytes = to;
+    }
+
+    /** Returns true if the writer must have another thread call {@link #fillAhead}. */
+    public boolean startsFillingAhead() {
+        boolean starts =
+                aheadBytes - usedBytes < AHEAD_BYTES && aheadBytes < sizeBytes && hasLargeBuffer();
+        if (starts) {
+            aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
+        }
+        return starts;
+    }
+
+    private boolean hasLargeBuffer() {
+        return bytes.bufferEnd() - usedBytes > BufferedFileIo.USUAL_BYTES_MAX;
+    }
+
     /**
-     * A slow stream fills only what its write buffer covers, so that its appends wait once, and
+     * Fills one small step, so that no append has to. The first write to a page can take longer
+     * than a whole append.
+     *
+     * @return false if there is nothing left to fill
+     */
+    public boolean fillAhead() throws IOException {
+        synchronized (filling) {
+            boolean isDue = filledBytes < aheadBytes;
+            if (isDue) {
+                fillTo(nextMultipleOf(SMALL_FILL_BYTES));
+            }
+            return isDue;
+        }
+    }
+
+    /** Waits for a running step of {@link #fillAhead}, and cancels the rest. */
+    public void stopFillingAhead() {
+        synchronized (filling) {
+            aheadBytes = 0;
+        }
+    }
+
+    /**
+     * A slow stream fills only what a small write buffer covers, so that its appends wait once, and
      * briefly.
      */
     private long fillGoal(long nowMillis) {
         if (nowMillis - filledAtMillis < SLOW_MILLIS) {
             return nextMultipleOf(LARGE_FILL_BYTES);
         }
-        return bytes.hasBuffer() ? bytes.bufferEnd() : nextMultipleOf(SMALL_FILL_BYTES);
+        return bytes.hasBuffer() && !hasLargeBuffer()
+                ? bytes.bufferEnd()
+                : nextMultipleOf(SMALL_FILL_BYTES);
     }
 
     private long nextMultipleOf(long step) {
@@ -218,6 +276,7 @@ public final class StreamFile {
      * anything is written.
      */
     public void release() throws IOException {
+        stopFillingAhead();
         bytes.release();
         filledBytes = usedBytes;
     }

@@ -172,6 +172,27 @@ public final class FileChain {
         }
     }
 
+    /**
+     * Fills a file in the background. If that fails, the append that needs the space reports it.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // Appends may be waiting for this processor.
+    void fillAhead(StreamFile file) {
+        engine.preparer()
+                .execute(
+                        () -> {
+                            try {
+                                engine.reserve().requireWhole();
+                                while (file.fillAhead()) {
+                                    Thread.yield();
+                                }
+                            } catch (IOException | WalException refused) {
+                                // The disk is full, or the file has been closed.
+                            } catch (RuntimeException | Error unexpected) {
+                                engine.health().fail(unexpected);
+                            }
+                        });
+    }
+
     private int sizeAfter(int sizeBytes) {
         int size = engine.files().sizeAfter(sizeBytes);
         return isReserved && engine.shared() != null
@@ -203,6 +224,7 @@ public final class FileChain {
             throws IOException {
         StreamFile last = last();
         if (last != null) {
+            last.stopFillingAhead();
             last.bytes().releaseBuffer();
         }
         int lastBytes =
@@ -356,6 +378,7 @@ public final class FileChain {
         discardAhead();
         StreamFile last = last();
         if (last != null) {
+            last.stopFillingAhead();
             last.bytes().releaseBuffer();
             last.bytes().trim(last.usedBytes());
         }

@@ -328,6 +328,9 @@ public final class Stream implements FileIo.Ends {
         file.bytes().commit(position, frameBytes);
         file.appended(nextOffset, body.count(), position + padded);
         nextOffset += body.count();
+        if (file.startsFillingAhead()) {
+            chain.fillAhead(file);
+        }
         if (file.usedBytes() > file.sizeBytes() / 2) {
             chain.prepareAhead();
         }
