@@ -208,18 +208,19 @@ final class NodeWiring {
                 .mapEmpty();
     }
 
-    /** For the forecast of when it will be full. */
+    /** Once a minute, samples the free space for a forecast and closes the files of idle topics. */
     private Future<Void> watchDisk() {
         if (!isStopping) {
-            diskTimer = vertx.setPeriodic(0, DiskForecast.SAMPLE_MILLIS, tick -> sampleDisk());
+            diskTimer = vertx.setPeriodic(0, DiskForecast.SAMPLE_MILLIS, tick -> checkDisk());
         }
         return Future.succeededFuture();
     }
 
-    private void sampleDisk() {
+    private void checkDisk() {
         vertx.executeBlocking(
                         () -> {
                             console.sampleDisk();
+                            store.closeIdleFiles();
                             return null;
                         },
                         false)
@@ -227,7 +228,7 @@ final class NodeWiring {
                         failure ->
                                 LOG.log(
                                         System.Logger.Level.DEBUG,
-                                        "cannot determine the free disk space: {0}",
+                                        "the periodic check of the disk failed: {0}",
                                         failure.getMessage()));
     }
 

@@ -106,13 +106,7 @@ public final class Wal implements Closeable {
 
     /** Appends one entry from a byte array. See {@link #append(String, ByteBuffer)}. */
     public long append(String topic, byte[] payload) {
-        Stream stream = appendable(topic, payload.length);
-        FrameBody.One body = entry.get().holding(payload);
-        try {
-            return stream.append(body);
-        } finally {
-            body.release();
-        }
+        return append(appendable(topic, payload.length), entry.get().holding(payload));
     }
 
     /**
@@ -131,8 +125,10 @@ public final class Wal implements Closeable {
      *     FAILED} if it may have been appended
      */
     public long append(String topic, ByteBuffer payload) {
-        Stream stream = appendable(topic, payload.remaining());
-        FrameBody.One body = entry.get().holding(payload);
+        return append(appendable(topic, payload.remaining()), entry.get().holding(payload));
+    }
+
+    private static long append(Stream stream, FrameBody.One body) {
         try {
             return stream.append(body);
         } finally {
@@ -562,6 +558,11 @@ public final class Wal implements Closeable {
      */
     public void shareFilesAbove(int topics) {
         engine.sharedLogs().shareAbove(topics);
+    }
+
+    /** Closes the files that were not used since the previous call. They reopen when needed. */
+    public void closeIdleFiles() {
+        engine.fileLimits().closeIdleFiles();
     }
 
     /** Returns what recovery found when the log was opened. This also works on a closed log. */

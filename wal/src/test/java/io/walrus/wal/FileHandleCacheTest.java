@@ -86,6 +86,25 @@ final class FileHandleCacheTest {
 
     @ParameterizedTest
     @MethodSource("io.walrus.wal.Setups#all")
+    void idleFilesAreClosedBelowTheLimitAndReopenedOnDemand(Setup setup) {
+        open(setup);
+        wal.append(topic(0), bytes("first"));
+        wal.sync();
+        wal.closeIdleFiles();
+        assertThat(streamFilesOpen()).isOne();
+
+        wal.closeIdleFiles();
+        assertThat(streamFilesOpen()).isZero();
+
+        wal.append(topic(0), bytes("second"));
+        wal.sync();
+        cutPowerAndOpen(setup);
+        assertThat(read(0)).containsExactly("first", "second");
+        wal.close();
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.walrus.wal.Setups#all")
     void onlySoManyStayOpenAndEveryEntryIsThere(Setup setup) {
         open(setup);
         appendToAll("first ");

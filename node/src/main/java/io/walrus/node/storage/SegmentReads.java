@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -77,6 +78,17 @@ final class SegmentReads {
                             .formatted(agreed.getAsLong(), segment, count));
         }
         return agreed.getAsLong();
+    }
+
+    long offsetAtTime(StoredSegment segment, long epochMillis) {
+        long readable = wholeCount(segment);
+        if (readable == 0) {
+            return 0;
+        }
+        return Math.min(
+                readable,
+                wal.offsetAtTime(streamOf(segment), Instant.ofEpochMilli(epochMillis))
+                        .orElse(readable));
     }
 
     CompletionStage<List<Buffer>> read(

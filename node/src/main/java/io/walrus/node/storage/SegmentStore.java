@@ -16,7 +16,6 @@ import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
-import java.time.Instant;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -512,17 +511,7 @@ public final class SegmentStore {
      * since 1970; the end of what may be read if there is none.
      */
     public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
-        return onWorker(
-                () -> {
-                    long readable = reads.wholeCount(segment);
-                    if (readable == 0) {
-                        return 0L;
-                    }
-                    return Math.min(
-                            readable,
-                            wal.offsetAtTime(streamOf(segment), Instant.ofEpochMilli(epochMillis))
-                                    .orElse(readable));
-                });
+        return onWorker(() -> reads.offsetAtTime(segment, epochMillis));
     }
 
     /**
@@ -595,5 +584,10 @@ public final class SegmentStore {
     /** See {@link Wal#shareFilesAbove}. No files are shared until this is called. */
     public void shareFilesAbove(int count) {
         wal.shareFilesAbove(count);
+    }
+
+    /** See {@link Wal#closeIdleFiles}. May block. */
+    public void closeIdleFiles() {
+        wal.closeIdleFiles();
     }
 }

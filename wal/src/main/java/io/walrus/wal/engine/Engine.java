@@ -66,9 +66,6 @@ public final class Engine {
      */
     private static final int PREPARERS = 2;
 
-    private static final long TAIL_BYTES_MAX = 64 << 20;
-    private static final int TAIL_PART_OF_HEAP = 16;
-
     /** A shared log has the appends of all its topics in flight, so it needs many buffers. */
     private static final int SHARED_BUFFERS_MAX = 96;
 
@@ -141,9 +138,9 @@ public final class Engine {
         this.committer = each ? committer(runtime) : null;
         this.tails =
                 each
-                        ? WriteBuffers.journaled(new BufferMemory(bufferBytesMax()))
+                        ? WriteBuffers.journaled(new BufferMemory(BufferMemory.defaultBytesMax()))
                         : WriteBuffers.withTailFiles(
-                                new BufferMemory(bufferBytesMax()),
+                                new BufferMemory(BufferMemory.defaultBytesMax()),
                                 new TailFiles(disk, dir),
                                 options.fileBytes());
         this.reserve = new ReservedSpace(disk, options);
@@ -151,7 +148,8 @@ public final class Engine {
         WriteBuffers sharedBuffers =
                 each
                         ? WriteBuffers.journaled(
-                                new BufferMemory(bufferBytesMax(), SHARED_BUFFERS_MAX))
+                                new BufferMemory(
+                                        BufferMemory.defaultBytesMax(), SHARED_BUFFERS_MAX))
                         : tails;
         var forSharedLogs =
                 new StreamContext(
@@ -193,11 +191,6 @@ public final class Engine {
         }
         this.recovery = left.report(streams.size(), runtime.nanoTime() - recoveryStartNanos);
         this.fileLimits = new FileLimits(this, openFiles, services.files().mappingLimit());
-    }
-
-    /** Enough for a thousand busy topics, and a small part of the heap. */
-    private static long bufferBytesMax() {
-        return Math.min(TAIL_BYTES_MAX, Runtime.getRuntime().maxMemory() / TAIL_PART_OF_HEAP);
     }
 
     /** Opens the log, or creates a new one. */
@@ -563,6 +556,10 @@ public final class Engine {
 
     public SharedLogs sharedLogs() {
         return sharedLogs;
+    }
+
+    public FileLimits fileLimits() {
+        return fileLimits;
     }
 
     SharedLogCleaner cleaner() {

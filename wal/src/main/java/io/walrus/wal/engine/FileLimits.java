@@ -9,7 +9,7 @@ import java.io.IOException;
  * Runs the syncs that a log with very many files needs to give handles and mappings back to the
  * system.
  */
-final class FileLimits {
+public final class FileLimits {
 
     private final Engine engine;
     private final FileHandleCache handles;
@@ -27,6 +27,11 @@ final class FileLimits {
         if (handles.isOverrun()) {
             engine.whileOpen(() -> engine.flusher().call(this::syncIfOverrun));
         }
+    }
+
+    /** Closes the handles that were not used since the previous call. */
+    public void closeIdleFiles() {
+        engine.whileOpen(handles::closeUnused);
     }
 
     private void syncIfOverrun() throws IOException {

@@ -98,4 +98,9 @@ public final class BufferMemory {
     int buffersPerFileMax() {
         return buffersPerFileMax;
     }
+
+    /** Enough for a thousand busy topics, and a small part of the heap. */
+    public static long defaultBytesMax() {
+        return Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
+    }
 }

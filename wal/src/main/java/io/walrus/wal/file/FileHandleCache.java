@@ -49,7 +49,7 @@ public final class FileHandleCache {
     void opened(FileHandle handle) {
         open.add(handle);
         if (count.incrementAndGet() > closeAbove) {
-            closeIdle(LOOKS_MAX);
+            closeIdle(LOOKS_MAX, closeAbove);
             syncNeeded();
         }
     }
@@ -69,11 +69,16 @@ public final class FileHandleCache {
     /** Everything written before is synced; a first pass clears the files' marks of recent use. */
     public void synced() {
         syncAsked.set(false);
-        closeIdle(2 * count.get());
+        closeIdle(2 * count.get(), closeAbove);
     }
 
-    private void closeIdle(int looks) {
-        for (int look = 0; look < looks && count.get() > closeAbove; look++) {
+    /** Closes the files that have no mark of recent use, and clears the marks of the others. */
+    public void closeUnused() {
+        closeIdle(count.get(), 0);
+    }
+
+    private void closeIdle(int looks, int keptMin) {
+        for (int look = 0; look < looks && count.get() > keptMin; look++) {
             FileHandle oldest = open.poll();
             if (oldest == null) {
                 return;
