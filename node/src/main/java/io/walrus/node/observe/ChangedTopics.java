@@ -1,10 +1,14 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import java.util.Collection;
+import java.util.Iterator;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,20 +55,29 @@ final class ChangedTopics {
         return taken;
     }
 
-    /** Views share the values of unchanged topics. */
+    /** Walks both views in the order of their names. They share the values of unchanged topics. */
     @SuppressWarnings("ReferenceEquality")
     static Set<String> compare(ClusterMetadata before, ClusterMetadata after) {
         var differing = new TreeSet<String>();
-        after.topics()
-                .forEach(
-                        (name, topic) -> {
-                            if (before.topics().get(name) != topic) {
-                                differing.add(name);
-                            }
-                        });
-        before.topics().keySet().stream()
-                .filter(name -> !after.topics().containsKey(name))
-                .forEach(differing::add);
+        Iterator<TopicMetadata> earlier = before.topics().values().iterator();
+        Iterator<TopicMetadata> later = after.topics().values().iterator();
+        TopicMetadata old = nextOf(earlier);
+        TopicMetadata now = nextOf(later);
+        while (old != null && now != null) {
+            int order = old == now ? 0 : old.name().compareTo(now.name());
+            if (old != now) {
+                differing.add(order < 0 ? old.name() : now.name());
+            }
+            old = order <= 0 ? nextOf(earlier) : old;
+            now = order >= 0 ? nextOf(later) : now;
+        }
+        Stream.of(old, now).filter(Objects::nonNull).forEach(topic -> differing.add(topic.name()));
+        earlier.forEachRemaining(topic -> differing.add(topic.name()));
+        later.forEachRemaining(topic -> differing.add(topic.name()));
         return differing;
+    }
+
+    private static @Nullable TopicMetadata nextOf(Iterator<TopicMetadata> topics) {
+        return topics.hasNext() ? topics.next() : null;
     }
 }

@@ -28,6 +28,7 @@ import java.util.function.Supplier;
  * never changed.
  */
 public final class NodeReports {
+    private static final int QUICK_TOPICS_MAX = 5_000;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -181,6 +182,11 @@ public final class NodeReports {
         metrics.put("retention", view.get().retention().word());
         replicas.addConditions(metrics);
         return text(metrics);
+    }
+
+    /** Whether there are so many topics that reports must not be built on an event loop. */
+    public boolean takeLong() {
+        return view.get().topics().size() > QUICK_TOPICS_MAX;
     }
 
     private ObjectNode membership(RaftStatus status) {

@@ -9,6 +9,7 @@ import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.ClientRequests;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -21,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Passes the requests of a batch to the router and brings the replies back to the session's event
@@ -243,8 +246,11 @@ final class RequestDispatcher {
         switch (command.verb()) {
             case REGISTER -> register(((Command.Register) command).topic(), answer);
             case STATE -> state(((Command.State) command).topic(), answer);
-            case METRICS -> answer.accept(new Reply.Json(reports.metrics()));
-            case TOPICS -> answer.accept(new Reply.Json(reports.topics(gate.visible())));
+            case METRICS -> report(reports::metrics, answer);
+            case TOPICS -> {
+                Predicate<String> visible = gate.visible();
+                report(() -> reports.topics(visible), answer);
+            }
             case HELLO ->
                     answer.accept(
                             new Reply.Json(reports.hello(services.access().get().wantsToken())));
@@ -269,6 +275,16 @@ final class RequestDispatcher {
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
             default -> route((Command.OnTopic) command, answer);
+        }
+    }
+
+    private void report(Supplier<String> json, Consumer<Reply> answer) {
+        if (reports.takeLong()) {
+            context.<Reply>executeBlocking(() -> new Reply.Json(json.get()))
+                    .otherwise(Refusals::of)
+                    .onSuccess(answer::accept);
+        } else {
+            answer.accept(new Reply.Json(json.get()));
         }
     }
 

@@ -32,9 +32,13 @@ public final class RoutingVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
         subscription = metadata.onChange(maintenance::onChange);
-        maintenance.start();
-        maintenance.startTimers(scheduler, options);
-        return Future.succeededFuture();
+        // The first check visits every topic, which can take seconds.
+        return vertx.executeBlocking(
+                () -> {
+                    maintenance.start();
+                    maintenance.startTimers(scheduler, options);
+                    return null;
+                });
     }
 
     @Override
