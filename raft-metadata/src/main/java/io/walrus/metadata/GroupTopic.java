@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
  */
 public record GroupTopic(long topicId, String group) {
 
-    private static final String PREFIX = "__group.";
+    /** The start of every such name. */
+    public static final String PREFIX = "__group.";
 
     private static final Pattern NAME = Pattern.compile("__group\\.(\\d{1,18})\\.(.+)");
 

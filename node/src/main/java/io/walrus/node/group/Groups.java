@@ -23,6 +23,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -363,7 +364,7 @@ public final class Groups {
     }
 
     private static Stream<String> allIn(ClusterMetadata view) {
-        return withPrefix(view, "__group.").filter(GroupTopic::isOne);
+        return withPrefix(view, GroupTopic.PREFIX).filter(GroupTopic::isOne);
     }
 
     /** Returns the names of the groups that have their state in a partition, in order. */
@@ -383,8 +384,7 @@ public final class Groups {
      */
     public void monitor() {
         wakeIfClockHasStepped();
-        List<String> names = List.copyOf(changed);
-        names.forEach(changed::remove);
+        List<String> names = PendingSets.takeAll(changed);
         ClusterMetadata view = metadata.view();
         failedLoads.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
         var unloaded = new ArrayList<TopicMetadata>();

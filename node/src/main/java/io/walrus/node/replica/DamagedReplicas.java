@@ -11,6 +11,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stalls;
 import java.util.List;
@@ -58,9 +59,7 @@ final class DamagedReplicas {
     /** Periodically: tries again to replace the copies that are known to be damaged or short. */
     void monitor() {
         if (replacing.isIdle()) {
-            List<StoredSegment> tried = List.copyOf(seen);
-            tried.forEach(seen::remove);
-            tried.forEach(this::replace);
+            PendingSets.takeAll(seen).forEach(this::replace);
         }
         store.replicas().damaged().forEach(this::replace);
     }

@@ -15,13 +15,12 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -40,13 +39,13 @@ final class ReplicaLinks {
     private final Sender ordered;
     private final Sender unordered;
     private final RetriedRequests retried;
+    private final Map<Integer, AtomicInteger> inFlight = new ConcurrentHashMap<>();
     private BiConsumer<PinnedCommand, Consumer<Reply>> here;
 
     /** By node, so that a node that is down is logged once and not for each of its segments. */
     private final Map<Integer, FailureLog> unanswered = new ConcurrentHashMap<>();
 
-    /** What each segment does when a silent node answers again. Guarded by this object's lock. */
-    private final Map<Integer, Map<StoredSegment, Runnable>> awaiting = new HashMap<>();
+    private final SilentFollowers silent;
 
     ReplicaLinks(
             int self,
@@ -60,6 +59,7 @@ final class ReplicaLinks {
         this.ordered = ordered;
         this.unordered = unordered;
         this.retried = new RetriedRequests(scheduler);
+        this.silent = new SilentFollowers(this);
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
@@ -72,7 +72,9 @@ final class ReplicaLinks {
      * identifies the topic, because epochs keep rising when a topic is deleted and created again.
      */
     Future<Reply> replicate(int node, Command.OnTopic command) {
-        return to(node, command, ordered);
+        AtomicInteger count = inFlightTo(node);
+        count.incrementAndGet();
+        return to(node, command, ordered).andThen(ended -> count.decrementAndGet());
     }
 
     /**
@@ -105,46 +107,17 @@ final class ReplicaLinks {
         return unanswered.containsKey(node);
     }
 
-    /**
-     * If the node is silent, runs the task once it answers again. All tasks for a node share one
-     * repeated request, so the cost of an outage does not depend on the number of segments.
-     *
-     * @return false if the node is not silent; the task is then discarded
-     */
-    boolean awaitNode(int node, StoredSegment segment, Runnable task) {
-        if (!isSilent(node)) {
-            return false;
-        }
-        synchronized (this) {
-            if (!awaiting.containsKey(node)) {
-                scheduler.schedule(0, () -> probe(node, segment));
-            }
-            awaiting.computeIfAbsent(node, first -> new LinkedHashMap<>()).put(segment, task);
-        }
-        return true;
+    SilentFollowers silentFollowers() {
+        return silent;
     }
 
-    synchronized void stopAwaiting(int node, StoredSegment segment) {
-        awaiting.getOrDefault(node, new HashMap<>()).remove(segment);
+    /** The number of calls of {@link #replicate} that the node has not answered yet. */
+    int inFlight(int node) {
+        return inFlightTo(node).get();
     }
 
-    /** Every release answers this read, and an error is as good a sign of life as an entry. */
-    private void probe(int node, StoredSegment segment) {
-        var read = new Command.Raw(segment.topic().name(), segment.number(), 0, 1);
-        askUntil(node, segment, read, () -> !isSilent(node) || !isAwaited(node), failure -> {})
-                .whenComplete((reply, over) -> scheduler.schedule(0, () -> resumeAll(node)));
-    }
-
-    private synchronized boolean isAwaited(int node) {
-        return !awaiting.getOrDefault(node, Map.of()).isEmpty();
-    }
-
-    private void resumeAll(int node) {
-        Map<StoredSegment, Runnable> tasks;
-        synchronized (this) {
-            tasks = awaiting.remove(node);
-        }
-        tasks.values().forEach(Runnable::run);
+    private AtomicInteger inFlightTo(int node) {
+        return inFlight.computeIfAbsent(node, first -> new AtomicInteger());
     }
 
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */

@@ -10,6 +10,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -119,8 +120,7 @@ public final class ReplicaMonitor {
     private void examineChanges(Set<Integer> live) {
         boolean isAll = haveAllChanged.getAndSet(false) || !live.equals(lastLive);
         boolean hasNewNode = !lastLive.containsAll(live);
-        List<String> names = List.copyOf(changed);
-        names.forEach(changed::remove);
+        List<String> names = PendingSets.takeAll(changed);
         // Read last, so that it includes every change that was just taken.
         ClusterMetadata view = metadata.view();
         Collection<TopicMetadata> topics =

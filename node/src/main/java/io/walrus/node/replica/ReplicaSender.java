@@ -47,7 +47,7 @@ final class ReplicaSender {
 
         /**
          * Returns false unless the replica's node has stopped answering. In that case, the task
-         * runs later, on another thread, once the node answers again.
+         * runs later, on another thread, once the node answers again. It replaces an earlier task.
          */
         boolean awaitNode(Runnable task);
     }
@@ -125,10 +125,9 @@ final class ReplicaSender {
         catchUp();
     }
 
-    /** Under the lock. A node that is down costs no timer and no read of the log per segment. */
+    /** A node that is down costs no timer and no read of the log per segment. */
     private boolean waitsForNode() {
-        isPausing = isPausing || line.awaitNode(this::goOn);
-        return isPausing;
+        return line.awaitNode(this::catchUp);
     }
 
     private long inFlightBytesMax() {

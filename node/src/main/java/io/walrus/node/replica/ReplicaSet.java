@@ -182,7 +182,8 @@ final class ReplicaSet implements ReplicaFeed {
     void close() {
         isClosed = true;
         senders.values().forEach(ReplicaSender::close);
-        senders.keySet().forEach(replica -> links.stopAwaiting(replica.node(), segment));
+        senders.keySet()
+                .forEach(replica -> links.silentFollowers().forget(replica.node(), segment));
     }
 
     private final class LineTo implements ReplicaSender.Line {
@@ -211,7 +212,7 @@ final class ReplicaSet implements ReplicaFeed {
 
         @Override
         public boolean awaitNode(Runnable task) {
-            return links.awaitNode(node, segment, task);
+            return links.silentFollowers().await(node, segment, task);
         }
     }
 }

@@ -19,6 +19,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
@@ -212,9 +213,7 @@ public final class Replication implements Replicas {
 
     /** Returns the segments that were opened, written or watched since the last call. */
     List<StoredSegment> takeBusy() {
-        List<StoredSegment> taken = List.copyOf(busy);
-        taken.forEach(busy::remove);
-        return taken;
+        return PendingSets.takeAll(busy);
     }
 
     @Override

@@ -95,6 +95,60 @@ final class ManySegmentsTest {
     }
 
     @Test
+    void segmentsThatWaitForASilentNodeShareOneProbe() {
+        var resumed = new ArrayList<Integer>();
+        StoredSegment first = new StoredTopic("t0", 1).segment(1);
+        assertThat(links.silentFollowers().await(2, first, () -> resumed.add(-1))).isFalse();
+        links.replicate(2, new Command.StoreCursor("t0", 1, 1, 1, 1));
+        failAll();
+        for (int number : IntStream.range(0, 100).toArray()) {
+            links.silentFollowers()
+                    .await(
+                            2,
+                            new StoredTopic("t" + number, 1).segment(1),
+                            () -> resumed.add(number));
+        }
+        links.silentFollowers().forget(2, first);
+        for (int round = 0; round < 10; round++) {
+            failAll();
+            scheduler.advance(200);
+            assertThat(sent).hasSize(1);
+        }
+        assertThat(resumed).isEmpty();
+
+        sent.remove(0).reply().complete(Reply.Err.unknownTopic("t0"));
+        scheduler.advance(1_000);
+        assertThat(resumed).isEqualTo(IntStream.range(1, 100).boxed().toList());
+        assertThat(scheduler.isIdle()).isTrue();
+    }
+
+    @Test
+    void returningNodeIsNotFloodedBySegmentsThatWaitedForIt() {
+        var request = new Command.StoreCursor("t0", 1, 1, 1, 1);
+        links.replicate(2, request);
+        failAll();
+        for (int number = 0; number < 3 * SilentFollowers.IN_FLIGHT_MAX; number++) {
+            links.silentFollowers()
+                    .await(
+                            2,
+                            new StoredTopic("t" + number, 1).segment(1),
+                            () -> links.replicate(2, request));
+        }
+        scheduler.advance(1);
+        sent.remove(0).reply().complete(Reply.ok());
+        scheduler.advance(100);
+        assertThat(sent)
+                .hasSizeBetween(SilentFollowers.IN_FLIGHT_MAX, 2 * SilentFollowers.IN_FLIGHT_MAX);
+
+        int answered = 0;
+        for (; !sent.isEmpty(); answered++) {
+            sent.remove(0).reply().complete(Reply.ok());
+            scheduler.advance(1);
+        }
+        assertThat(answered).isEqualTo(3 * SilentFollowers.IN_FLIGHT_MAX);
+    }
+
+    @Test
     void requestsThatAreNoLongerNeededLeaveNoTimer() {
         var isOver = new AtomicBoolean();
         List<CompletableFuture<Reply>> replies = copyAll(100, isOver);

@@ -75,7 +75,7 @@ final class ReplicaSenderTest {
         write(4);
         scheduler.advance(10_000);
         assertThat(network).isEmpty();
-        assertThat(awaitingNode).hasSize(1);
+
         assertThat(sender.isLagging()).isTrue();
 
         isSilent = false;
