@@ -313,7 +313,7 @@ final class BadInputTest {
         any.put(byte[].class, new byte[1]);
         any.put(ByteBuffer.class, SMALL);
         any.put(List.class, List.of(SMALL));
-        any.put(Collection.class, List.of(topic));
+        any.put(Collection.class, List.of(TOPIC));
         any.put(int.class, 1);
         any.put(long.class, 1L);
         any.put(boolean.class, true);

@@ -11,10 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Walrus through its public API with its defaults; only the fsync policy, the backend and the way
- * of reading differ.
- */
+/** Walrus through its public API, with its defaults apart from the fsync policy, the backend and shared files. */
 final class WalrusKind implements EngineKind {
     /** How entries are consumed. */
     enum Reads {
@@ -82,14 +79,10 @@ final class WalrusKind implements EngineKind {
         public long scan(int topic, EntryVisitor visitor) {
             String name = setup.topicName(topic);
             long start = wal.startOffset(name);
-            long end =
-                    wal.visit(
-                            name,
-                            start,
-                            (offset, timestamp, payload) -> {
-                                visitor.see(payload);
-                                return true;
-                            });
+            long end = wal.visit(name, start, (offset, timestamp, payload) -> {
+                visitor.see(payload);
+                return true;
+            });
             return end - start;
         }
 
@@ -99,15 +92,10 @@ final class WalrusKind implements EngineKind {
             return switch (reads) {
                 case ONE_BY_ONE -> visitor -> takeOne(name, visitor);
                 case BATCHES -> visitor -> takeBatch(name, visitor);
-                case IN_PLACE ->
-                        visitor ->
-                                wal.visitNext(
-                                        name,
-                                        VISITED_ENTRIES,
-                                        (offset, timestamp, payload) -> {
-                                            visitor.see(payload);
-                                            return true;
-                                        });
+                case IN_PLACE -> visitor -> wal.visitNext(name, VISITED_ENTRIES, (offset, timestamp, payload) -> {
+                    visitor.see(payload);
+                    return true;
+                });
             };
         }
 
