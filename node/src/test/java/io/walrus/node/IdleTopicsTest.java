@@ -33,6 +33,7 @@ class IdleTopicsTest {
             three.startAgain(2);
             three.stop(3);
             three.startAgain(3);
+            awaitThreeReplicas(three);
             three.stop(1);
             await().until(() -> isSettled(three.node(2).view(), 1));
 
@@ -46,10 +47,22 @@ class IdleTopicsTest {
             askAll(three, 2, "GET %s", "OK first");
             askAll(three, 3, "PUT %s second", "OK");
             three.startAgain(1);
+            awaitThreeReplicas(three);
             three.stop(2);
             await().until(() -> isSettled(three.node(1).view(), 2));
             askAll(three, 1, "GET %s", "OK second");
         }
+    }
+
+    /** Until then, stopping another node could leave an open segment without a majority. */
+    private static void awaitThreeReplicas(ThreeNodes three) {
+        await().until(
+                        () ->
+                                three.node(1).view().topics().values().stream()
+                                        .allMatch(
+                                                topic ->
+                                                        topic.lastSegment().replicas().size()
+                                                                == 3));
     }
 
     private static boolean isSettled(ClusterMetadata view, int stopped) {

@@ -110,6 +110,24 @@ class IdleSegmentsTest implements Rollover.Cursors {
     }
 
     @Test
+    void unusedSegmentWithTooFewLiveReplicasMovesInsteadOfBeingUsed() {
+        StoredSegment second = unused("a");
+        register(3);
+        metadata.apply(new MetadataCommand.SetReplicas("", 0, 2));
+        metadata.apply(
+                new MetadataCommand.BeginSeal(
+                        second.id(),
+                        known(second).epoch(),
+                        Optional.of(new MetadataCommand.Placement(1, List.of(1, 3)))));
+        assertThat(known(second).replicas()).containsExactly(1, 3);
+
+        assertThat(store.ensureWritable(second)).isCompletedExceptionally();
+
+        assertThat(known(second).isUnused()).isTrue();
+        assertThat(known(second).replicas()).containsExactlyInAnyOrder(1, 2);
+    }
+
+    @Test
     void writerWaitsUntilTheViewShowsThatTheSegmentIsUsed() {
         StoredSegment second = unused("a");
         metadata.way(FakeMetadata.Way.REQUEST_LOST);
