@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * Loads the classes that client commands need, so that the launcher can put them into a class data
  * sharing archive. It makes no connection.
  */
-public final class ClassArchiveTraining {
+final class ClassArchiveTraining {
 
     /** The code that a command reaches only once it connects. */
     private static final Pattern NETWORK_CLASSES =
@@ -32,15 +32,10 @@ public final class ClassArchiveTraining {
         new Socket().close();
         FastPathRequest.of(new String[] {"put", "topic", "data"}, streams.argumentCharset())
                 .frame();
-        loadAll(arguments[0], NETWORK_CLASSES);
-    }
-
-    /** Loads the classes of a jar whose file names match, without initializing them. */
-    public static void loadAll(String path, Pattern files) throws IOException {
-        try (var jar = new JarFile(path)) {
+        try (var jar = new JarFile(arguments[0])) {
             jar.stream()
                     .map(JarEntry::getName)
-                    .filter(files.asMatchPredicate())
+                    .filter(NETWORK_CLASSES.asMatchPredicate())
                     .forEach(ClassArchiveTraining::load);
         }
     }

@@ -1,7 +1,6 @@
 package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
-import io.walrus.cli.ClassArchiveTraining;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
@@ -17,6 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.regex.Pattern;
 
 /**
@@ -51,7 +52,12 @@ final class NodeArchiveTraining {
         } finally {
             vertx.close().await();
         }
-        ClassArchiveTraining.loadAll(arguments[0], KAFKA_CLASSES);
+        try (var jar = new JarFile(arguments[0])) {
+            jar.stream()
+                    .map(JarEntry::getName)
+                    .filter(KAFKA_CLASSES.asMatchPredicate())
+                    .forEach(NodeArchiveTraining::load);
+        }
         System.exit(0);
     }
 
@@ -71,6 +77,15 @@ final class NodeArchiveTraining {
                     .round(2);
         } finally {
             cluster.stop().await();
+        }
+    }
+
+    private static void load(String file) {
+        String name = file.substring(0, file.length() - ".class".length()).replace('/', '.');
+        try {
+            Class.forName(name, false, NodeArchiveTraining.class.getClassLoader());
+        } catch (ClassNotFoundException | LinkageError needsOptionalLibrary) {
+            // A node without that library does not use the class either.
         }
     }
 }
