@@ -9,8 +9,8 @@ import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.ClientRequests;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
@@ -281,8 +281,15 @@ final class RequestDispatcher {
     private void report(Supplier<String> json, Consumer<Reply> answer) {
         if (reports.takeLong()) {
             context.<Reply>executeBlocking(() -> new Reply.Json(json.get()))
-                    .otherwise(Refusals::of)
-                    .onSuccess(answer::accept);
+                    .onComplete(
+                            answer::accept,
+                            failure -> {
+                                OutOfMemory.check(failure);
+                                answer.accept(
+                                        new Reply.Err(
+                                                ErrorCode.INTERNAL,
+                                                "cannot build the report: " + failure));
+                            });
         } else {
             answer.accept(new Reply.Json(json.get()));
         }
