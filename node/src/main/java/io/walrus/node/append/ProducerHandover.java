@@ -200,11 +200,7 @@ final class ProducerHandover {
                         : node.producersOf(earlier, known.get());
         return found.thenAccept(
                         producers ->
-                                history =
-                                        history.with(
-                                                earlier.number(),
-                                                producers,
-                                                node.clock().latestMillis()))
+                                history = history.with(earlier.number(), producers, seenMillis()))
                 .exceptionally(
                         failure -> {
                             if (usesCheckpoints) {
@@ -212,6 +208,10 @@ final class ProducerHandover {
                             }
                             return null;
                         });
+    }
+
+    private long seenMillis() {
+        return node.clock().isConfirmed() ? node.clock().latestMillis() : ProducerHistory.UNDATED;
     }
 
     /** A lost segment of which a replica remains may still be sealed by the operator. */
@@ -239,8 +239,13 @@ final class ProducerHandover {
         if (!usesCheckpoints || covered == previous) {
             return CompletableFuture.completedStage(admitWith(history));
         }
+        // A node that has just started with a wrong clock would forget every producer.
+        ClusterClock clock = node.clock();
         byte[] bytes =
-                ProducerHistoryFormat.encode(history.withoutExpired(node.clock().earliestMillis()));
+                ProducerHistoryFormat.encode(
+                        clock.isConfirmed()
+                                ? history.withoutExpired(clock.earliestMillis())
+                                : history);
         return metadata.propose(
                         new PartitionCommand.CheckpointProducers(
                                 segment.topic().name(),

@@ -50,6 +50,7 @@ public final class NodeSurvey {
         this.peers = peers;
         this.liveNodes = liveNodes;
         this.clock = clock;
+        clock.confirmBy(this::knowsTheTime);
     }
 
     public ClusterClock clock() {
@@ -69,7 +70,7 @@ public final class NodeSurvey {
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */
-    boolean knowsTheTime() {
+    private boolean knowsTheTime() {
         Set<Integer> members = metadata.view().nodes().keySet();
         return members.stream().filter(node -> node == self || answered.contains(node)).count()
                 > members.size() / 2;

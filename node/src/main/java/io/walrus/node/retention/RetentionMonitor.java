@@ -105,7 +105,9 @@ public final class RetentionMonitor {
                                         futureDates.corrected(topic, known),
                                         all.values(),
                                         survey.fullDisks(),
-                                        survey.knowsTheTime() ? survey.clock().earliestMillis() : 0,
+                                        survey.clock().isConfirmed()
+                                                ? survey.clock().earliestMillis()
+                                                : 0,
                                         survey.clock().latestMillis()));
     }
 

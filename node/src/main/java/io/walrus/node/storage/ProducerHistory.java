@@ -35,6 +35,9 @@ public record ProducerHistory(
 
     static final int UNREAD_MAX = 64;
 
+    /** Stands in for the time while a node cannot trust its clock. */
+    public static final long UNDATED = Long.MAX_VALUE;
+
     /** Entries with consecutive sequence numbers at consecutive offsets: one batch or more. */
     public record Run(long sequence, int count, int segment, long offset) {
         long end() {
@@ -45,7 +48,8 @@ public record ProducerHistory(
     /**
      * The latest entries of one producer.
      *
-     * @param seenMillis when its latest segment was added, in milliseconds since 1970
+     * @param seenMillis when its latest segment was added, in milliseconds since 1970, or {@link
+     *     #UNDATED}
      * @param forgottenEnd the sequence number below which its entries are no longer remembered
      * @param runs at least one, in ascending order of their sequence numbers and without overlap
      */
@@ -158,12 +162,17 @@ public record ProducerHistory(
         return ofSegment.hasForgotten ? next.withLost(segment) : next;
     }
 
-    /** Forgets the producers that have been idle for a day. */
+    /** Forgets the producers that have been idle for a day, and dates those that are undated. */
     public ProducerHistory withoutExpired(long nowMillis) {
         var kept = new HashMap<>(producers);
-        return kept.values().removeIf(known -> nowMillis - known.seenMillis() > EXPIRY_MILLIS)
-                ? new ProducerHistory(kept, true, lostSegment, unread)
-                : this;
+        kept.replaceAll(
+                (id, known) ->
+                        known.seenMillis() == UNDATED
+                                ? new Producer(nowMillis, known.forgottenEnd(), known.runs())
+                                : known);
+        boolean forgets =
+                kept.values().removeIf(known -> nowMillis - known.seenMillis() > EXPIRY_MILLIS);
+        return new ProducerHistory(kept, hasForgotten || forgets, lostSegment, unread);
     }
 
     private List<Integer> unreadBut(int segment) {

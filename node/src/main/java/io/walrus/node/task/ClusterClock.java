@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * The time of day, checked against the other nodes' clocks. Thread-safe; all times are milliseconds
@@ -33,10 +34,25 @@ public final class ClusterClock {
     /** Their steady offsets in ascending order. */
     private volatile List<Long> steadyOffsets = List.of();
 
+    /** The earlier of each node's two offsets, in ascending order. A jump may be a correction. */
+    private volatile List<Long> earliestOffsets = List.of();
+
+    private volatile BooleanSupplier isConfirmed = () -> true;
+
     public ClusterClock(Scheduler scheduler) {
         this.scheduler = scheduler;
         this.own = new SteadyClock(scheduler::currentTimeMillis, scheduler::nanoTime);
         this.originNanos = scheduler.nanoTime();
+    }
+
+    /** Sets the test that {@link #isConfirmed} applies. */
+    public void confirmBy(BooleanSupplier test) {
+        isConfirmed = test;
+    }
+
+    /** Whether enough other clocks are known to notice that this node's is wrong. */
+    public boolean isConfirmed() {
+        return isConfirmed.getAsBoolean();
     }
 
     /** Returns the time with which to date an entry. */
@@ -54,7 +70,7 @@ public final class ClusterClock {
     /** Returns the time with which to decide that an entry has expired. */
     public long earliestMillis() {
         long earliest = own.earliestMillis();
-        List<Long> offsets = steadyOffsets;
+        List<Long> offsets = earliestOffsets;
         if (offsets.isEmpty()) {
             return earliest;
         }
@@ -106,5 +122,10 @@ public final class ClusterClock {
 
     private void publish() {
         steadyOffsets = others.values().stream().map(Offsets::steadyMillis).sorted().toList();
+        earliestOffsets =
+                others.values().stream()
+                        .map(one -> Math.min(one.wallMillis(), one.steadyMillis()))
+                        .sorted()
+                        .toList();
     }
 }

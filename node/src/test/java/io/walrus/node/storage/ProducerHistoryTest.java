@@ -110,6 +110,21 @@ class ProducerHistoryTest {
     }
 
     @Test
+    void anUndatedProducerExpiresADayAfterItIsDated() {
+        ProducerHistory undated =
+                ProducerHistory.NONE
+                        .with(1, of(new Run(0, 1, 1, 0)), 1_000)
+                        .with(2, of(new Run(1, 1, 2, 0)), ProducerHistory.UNDATED);
+        long now = 5 * ProducerHistory.EXPIRY_MILLIS;
+        ProducerHistory dated = decode(ProducerHistoryFormat.encode(undated)).withoutExpired(now);
+
+        assertThat(dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS).producers())
+                .hasSize(1);
+        assertThat(dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS + 1).producers())
+                .isEmpty();
+    }
+
+    @Test
     void aSegmentThatIsReadLateTakesItsPlaceAndTheFirstCopyWins() {
         ProducerHistory history =
                 ProducerHistory.NONE
