@@ -184,7 +184,7 @@ public final class NodeReports {
         return text(metrics);
     }
 
-    /** Whether there are so many topics that reports must not be built on an event loop. */
+    /** Whether the topics are too numerous for a report to be built on an event loop. */
     public boolean takeLong() {
         return view.get().topics().size() > QUICK_TOPICS_MAX;
     }
