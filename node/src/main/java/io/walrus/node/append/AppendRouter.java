@@ -17,6 +17,7 @@ import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -167,10 +168,7 @@ public final class AppendRouter {
         for (AppendQueues queues : all) {
             isPending |= queues.tick();
         }
-        for (String topic : List.copyOf(deleted)) {
-            deleted.remove(topic);
-            forgetIfOver(topic);
-        }
+        PendingSets.takeAll(deleted).forEach(this::forgetIfOver);
         return isPending;
     }
 

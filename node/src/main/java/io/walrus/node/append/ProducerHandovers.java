@@ -12,6 +12,7 @@ import io.walrus.node.storage.ProducerHistoryFormat;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.PendingSets;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -113,8 +114,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
             return !incomplete.isEmpty();
         }
         retriedNanos = nowNanos();
-        for (String topic : List.copyOf(incomplete)) {
-            incomplete.remove(topic);
+        for (String topic : PendingSets.takeAll(incomplete)) {
             ProducerHandover handover = byTopic.get(topic);
             if (handover != null && handover.isIncomplete()) {
                 incomplete.add(topic);

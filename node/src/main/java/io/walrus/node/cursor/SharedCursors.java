@@ -13,8 +13,8 @@ import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -110,8 +110,7 @@ public final class SharedCursors implements Rollover.Cursors {
 
     /** Stores positions that are behind, and refuses readers of frozen cursors whose time is up. */
     private boolean settle() {
-        for (StoredTopic topic : List.copyOf(behind)) {
-            behind.remove(topic);
+        for (StoredTopic topic : PendingSets.takeAll(behind)) {
             Optional.ofNullable(find(topic)).ifPresent(SharedCursor::settle);
         }
         for (StoredTopic topic : frozen) {

@@ -181,9 +181,11 @@ final class ReplicaSet implements ReplicaFeed {
 
     void close() {
         isClosed = true;
-        senders.values().forEach(ReplicaSender::close);
-        senders.keySet()
-                .forEach(replica -> links.silentFollowers().forget(replica.node(), segment));
+        senders.forEach(
+                (replica, sender) -> {
+                    sender.close();
+                    links.silentFollowers().forget(replica.node(), segment);
+                });
     }
 
     private final class LineTo implements ReplicaSender.Line {

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * buffers.
  */
 public final class BufferMemory {
+    private static final long DEFAULT_BYTES_MAX = 64 << 20;
+    private static final int PART_OF_HEAP = 16;
 
     private final long totalBytes;
     private final int buffersPerFileMax;
@@ -101,6 +103,6 @@ public final class BufferMemory {
 
     /** Enough for a thousand busy topics, and a small part of the heap. */
     public static long defaultBytesMax() {
-        return Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
+        return Math.min(DEFAULT_BYTES_MAX, Runtime.getRuntime().maxMemory() / PART_OF_HEAP);
     }
 }
