@@ -58,23 +58,43 @@ public record SharedIndex(int seq, long from, long to, List<Item> items) {
                 from.getInt(at + 8), from.getLong(at + 16), from.getLong(at + 24), items);
     }
 
-    /** Returns the entry, followed by this many zeros. */
-    public ByteBuffer bytes(int paddingBytes) {
-        ByteBuffer bytes =
-                LittleEndian.allocate(HEADER_BYTES + items.size() * ITEM_BYTES + paddingBytes);
-        bytes.putInt(0, KIND)
-                .putInt(4, items.size())
-                .putInt(8, seq)
-                .putLong(16, from)
-                .putLong(24, to);
-        int at = HEADER_BYTES;
-        for (Item item : items) {
-            item.record().write(bytes, at);
-            bytes.putInt(at + 32, item.position())
-                    .putInt(at + 36, item.bodyBytes())
-                    .putLong(at + 40, item.offset());
-            at += ITEM_BYTES;
+    /**
+     * The items of one file. Each is encoded when it is added, so that writing an index takes a
+     * single copy. Not thread-safe.
+     */
+    public static final class Items {
+        private ByteBuffer encoded = LittleEndian.allocate(ITEM_BYTES);
+        private int count;
+
+        public void add(SharedRecord record, int position, int bodyBytes, long offset) {
+            int at = count++ * ITEM_BYTES;
+            if (at == encoded.capacity()) {
+                encoded = LittleEndian.allocate(2 * at).put(0, encoded, 0, at);
+            }
+            record.write(encoded, at);
+            encoded.putInt(at + 32, position).putInt(at + 36, bodyBytes).putLong(at + 40, offset);
         }
-        return bytes;
+
+        public int count() {
+            return count;
+        }
+
+        /** Returns the offset of an item's frame in the shared log. */
+        public long offsetOf(int item) {
+            return encoded.getLong(item * ITEM_BYTES + 40);
+        }
+
+        /** Returns the index of the items {@code [firstItem, endItem)}, followed by the padding. */
+        public ByteBuffer index(
+                int seq, long from, long to, int firstItem, int endItem, int paddingBytes) {
+            int itemBytes = (endItem - firstItem) * ITEM_BYTES;
+            return LittleEndian.allocate(HEADER_BYTES + itemBytes + paddingBytes)
+                    .putInt(0, KIND)
+                    .putInt(4, endItem - firstItem)
+                    .putInt(8, seq)
+                    .putLong(16, from)
+                    .putLong(24, to)
+                    .put(HEADER_BYTES, encoded, firstItem * ITEM_BYTES, itemBytes);
+        }
     }
 }

@@ -42,7 +42,7 @@ public final class SharedLog {
     private SharedFiles.@Nullable Usage current;
 
     /** The records of the current file. */
-    private List<SharedIndex.Item> items = new ArrayList<>();
+    private SharedIndex.Items items = new SharedIndex.Items();
 
     private int indexedItems;
     private long indexedTo;
@@ -67,7 +67,14 @@ public final class SharedLog {
         StreamFile last = stream.chain().last();
         if (last != null) {
             current = files.of(last);
-            items = new ArrayList<>(found);
+            items = new SharedIndex.Items();
+            found.forEach(
+                    item ->
+                            items.add(
+                                    item.record(),
+                                    item.position(),
+                                    item.bodyBytes(),
+                                    item.offset()));
             indexedTo = Math.max(last.firstOffset(), Math.min(indexedUpTo, stream.nextOffset()));
             indexedItems = (int) found.stream().filter(item -> item.offset() < indexedTo).count();
         }
@@ -94,9 +101,7 @@ public final class SharedLog {
             StreamFile file = stream.appendUnawaited(new FrameBody.Shared(record, body));
             int position = file.usedBytes() - SharedRecord.storedBytes(body.bytes());
             int end = frames.add(record.count(), body.bytes(), usageOf(file), position);
-            wrote(
-                    file,
-                    new SharedIndex.Item(record, position, body.bytes(), stream.nextOffset() - 1));
+            wrote(file, record, position, body.bytes());
             return end;
         } finally {
             stream.lock.unlock();
@@ -146,10 +151,7 @@ public final class SharedLog {
                     StreamFile file = stream.appendUnawaited(new FrameBody.Shared(record, body));
                     int position = file.usedBytes() - SharedRecord.storedBytes(body.bytes());
                     frames.moved(slot, usageOf(file), position);
-                    wrote(
-                            file,
-                            new SharedIndex.Item(
-                                    record, position, body.bytes(), stream.nextOffset() - 1));
+                    wrote(file, record, position, body.bytes());
                 });
     }
 
@@ -168,7 +170,7 @@ public final class SharedLog {
         }
         // The file is about to be deleted, so it needs no index.
         current = null;
-        items = new ArrayList<>();
+        items = new SharedIndex.Items();
         indexedItems = 0;
         return true;
     }
@@ -188,38 +190,38 @@ public final class SharedLog {
         return current != null && current.file() == file ? current : files.of(file);
     }
 
-    private void wrote(StreamFile file, SharedIndex.Item item) {
+    private void wrote(StreamFile file, SharedRecord record, int position, int bodyBytes) {
         long before = writtenBytes;
-        writtenBytes = before + SharedRecord.storedBytes(item.bodyBytes());
-        List<SharedIndex> due = turnTo(file);
-        items.add(item);
+        writtenBytes = before + SharedRecord.storedBytes(bodyBytes);
+        List<ByteBuffer> due = turnTo(file);
+        items.add(record, position, bodyBytes, stream.nextOffset() - 1);
         if (!due.isEmpty() || isIndexDue(0)) {
             ifPossible(
                     () -> {
-                        due.forEach(index -> write(index, 0));
+                        due.forEach(this::write);
                         indexBehind();
                     });
         }
     }
 
     /** If a file is new, makes it the current one and returns the indexes of the one before. */
-    private List<SharedIndex> turnTo(StreamFile file) {
+    private List<ByteBuffer> turnTo(StreamFile file) {
         SharedFiles.Usage full = current;
         if (full != null && full.file() == file) {
             return List.of();
         }
-        List<SharedIndex> indexes = new ArrayList<>();
+        List<ByteBuffer> indexes = new ArrayList<>();
         if (full != null) {
             long from = full.file().firstOffset();
-            for (int at = 0; at < items.size(); at += ITEMS_PER_INDEX) {
-                int end = Math.min(items.size(), at + ITEMS_PER_INDEX);
-                long to = end < items.size() ? items.get(end).offset() : file.firstOffset();
-                indexes.add(new SharedIndex(full.file().seq(), from, to, items.subList(at, end)));
+            for (int at = 0; at < items.count(); at += ITEMS_PER_INDEX) {
+                int end = Math.min(items.count(), at + ITEMS_PER_INDEX);
+                long to = end < items.count() ? items.offsetOf(end) : file.firstOffset();
+                indexes.add(items.index(full.file().seq(), from, to, at, end, 0));
                 from = to;
             }
         }
         current = files.of(file);
-        items = new ArrayList<>();
+        items = new SharedIndex.Items();
         indexedItems = 0;
         indexedTo = file.firstOffset();
         onNewFile.run();
@@ -227,32 +229,30 @@ public final class SharedLog {
     }
 
     private boolean isIndexDue(int moreItems) {
-        return items.size() + moreItems - indexedItems >= ITEMS_PER_INDEX + ITEMS_LAG;
+        return items.count() + moreItems - indexedItems >= ITEMS_PER_INDEX + ITEMS_LAG;
     }
 
     private void indexBehind() {
         while (isIndexDue(0)) {
             int end = indexedItems + ITEMS_PER_INDEX;
-            SharedIndex index = indexOf(end, items.get(end).offset());
-            if (write(index, 0)) {
+            long to = items.offsetOf(end);
+            if (write(indexOf(end, to, 0))) {
                 indexedItems = end;
-                indexedTo = index.to();
+                indexedTo = to;
             }
         }
     }
 
-    private SharedIndex indexOf(int endItem, long to) {
+    private ByteBuffer indexOf(int endItem, long to, int paddingBytes) {
         int seq = Objects.requireNonNull(current).file().seq();
-        return new SharedIndex(
-                seq, indexedTo, to, List.copyOf(items.subList(indexedItems, endItem)));
+        return items.index(seq, indexedTo, to, indexedItems, endItem, paddingBytes);
     }
 
     /** Returns false if the index began a new file. */
-    private boolean write(SharedIndex index, int paddingBytes) {
+    private boolean write(ByteBuffer index) {
         SharedFiles.Usage before = current;
-        StreamFile file =
-                stream.appendUnawaited(new FrameBody.One().holding(index.bytes(paddingBytes)));
-        turnTo(file).forEach(previous -> write(previous, 0));
+        StreamFile file = stream.appendUnawaited(new FrameBody.One().holding(index));
+        turnTo(file).forEach(this::write);
         return before != null && before.file() == file;
     }
 
@@ -266,11 +266,13 @@ public final class SharedLog {
                         ifPossible(
                                 () -> {
                                     indexBehind();
-                                    if (indexedItems < items.size()) {
-                                        SharedIndex index =
-                                                indexOf(items.size(), stream.nextOffset() + 2);
-                                        write(index, Disk.BLOCK_BYTES);
-                                        write(index, 0);
+                                    if (indexedItems < items.count()) {
+                                        long to = stream.nextOffset() + 2;
+                                        // The first copy may begin a new file, which replaces the
+                                        // items.
+                                        ByteBuffer second = indexOf(items.count(), to, 0);
+                                        write(indexOf(items.count(), to, Disk.BLOCK_BYTES));
+                                        write(second);
                                     }
                                 }));
     }
