@@ -18,6 +18,7 @@ import java.util.TreeSet;
 public final class LeaseTable {
     private final LeaseTerms terms;
     private final Map<Integer, Long> expiryNanosByNode = new HashMap<>();
+    private final Map<Integer, Long> heardUntilNanosByNode = new HashMap<>();
     private final Set<Integer> fenced = new HashSet<>();
     private long earlierGrantNanos;
 
@@ -29,6 +30,7 @@ public final class LeaseTable {
     /** Forgets everything and starts over, as a leader that has just taken over. */
     public void takeOver(long nowNanos) {
         expiryNanosByNode.clear();
+        heardUntilNanosByNode.clear();
         fenced.clear();
         earlierGrantNanos = nowNanos;
     }
@@ -53,6 +55,18 @@ public final class LeaseTable {
                 terms.granterExpiryNanos(receivedNanos),
                 (a, b) -> LeaseTerms.isReached(a, b) ? b : a);
         return true;
+    }
+
+    /** A heartbeat of the node was received at that time, whether or not it will be granted. */
+    public void heard(int nodeId, long receivedNanos) {
+        heardUntilNanosByNode.put(nodeId, terms.granterExpiryNanos(receivedNanos));
+    }
+
+    /** Whether the node has neither a lease nor sent a heartbeat for as long as a lease lasts. */
+    public boolean isSilent(int nodeId, long nowNanos) {
+        return !mayHold(nodeId, nowNanos)
+                && LeaseTerms.isReached(
+                        heardUntilNanosByNode.getOrDefault(nodeId, nowNanos), nowNanos);
     }
 
     /** Whether the node may still believe that it holds its lease. */

@@ -176,8 +176,15 @@ public final class Takeovers {
             silent.isBack(nodeId);
             return;
         }
+        // A node that is heard keeps its segments, since only the renewal of its lease is late.
+        boolean isSilent = leases.isSilent(nodeId, nowNanos);
+        if (!isSilent) {
+            silent.isBack(nodeId);
+        }
         List<BeginSeal> seals =
-                seals(view, nodeId, nowNanos, silent.ledBy(nodeId, view), segment -> true);
+                isSilent
+                        ? seals(view, nodeId, nowNanos, silent.ledBy(nodeId, view), segment -> true)
+                        : List.of();
         fencedFor.keySet().removeIf(id -> view.outcomeOf(id).isPresent());
         if (seals.isEmpty()) {
             if (!fencedFor.containsValue(nodeId)) {

@@ -13,6 +13,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import net.jqwik.api.ForAll;
@@ -92,6 +93,21 @@ final class LeaseTest {
         long receivedNanos = sentNanos + travelNanos;
         long holderStops = TERMS.holderDeadlineNanos(sentNanos) + driftNanos;
         assertThat(holderStops).isLessThan(TERMS.granterExpiryNanos(receivedNanos));
+    }
+
+    @Test
+    void nodeKeepsItsSegmentsWhileItsHeartbeatsArrive() {
+        var table = new LeaseTable(TERMS, 0);
+        List<BeginSeal> seals = new ArrayList<>();
+        var takeovers = new Takeovers(table, seals::add);
+        table.grant(2, 2_000 * MILLI);
+        table.heard(1, 1_500 * MILLI);
+
+        takeovers.tick(view, 2_499 * MILLI);
+        assertThat(seals).isEmpty();
+
+        takeovers.tick(view, 2_500 * MILLI);
+        assertThat(seals).extracting(BeginSeal::segment).containsExactly(FIRST);
     }
 
     @Test

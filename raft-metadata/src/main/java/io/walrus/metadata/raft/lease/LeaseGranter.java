@@ -54,6 +54,15 @@ public final class LeaseGranter {
     /** Long enough for all that a dead process had sent to be read on a busy machine. */
     private static final long TOGETHER_NANOS_MAX = 3_000_000_000L;
 
+    /**
+     * After an election or a pause of this node, takeovers wait for this many ticks, so that the
+     * heartbeats of live nodes can arrive first.
+     */
+    private static final int GRACE_TICKS = 3;
+
+    /** A tick that is this many periods after the previous one ends a pause. */
+    private static final int PAUSE_PERIODS = 5;
+
     private final RaftNode raftNode;
     private final EarlierLeaders earlier;
     private final FeatureGate features;
@@ -79,6 +88,9 @@ public final class LeaseGranter {
     private boolean hasLoggedFailedSeal;
 
     private long confirmingSinceNanos;
+    private long lastTickNanos;
+    private long pauseNanos = Long.MAX_VALUE;
+    private int graceTicks;
 
     /** A heartbeat that waits for the majority's confirmation. */
     private record Waiting(
@@ -141,6 +153,7 @@ public final class LeaseGranter {
             return;
         }
         heardNanos.put(heartbeat.nodeId(), receivedNanos);
+        leases.heard(heartbeat.nodeId(), receivedNanos);
         waiting.add(new Waiting(heartbeat, receivedNanos, reply));
         SortedSet<Integer> holders = leases.live(published.view().nodes().keySet(), receivedNanos);
         if (waiting.size() >= holders.size() || !holders.contains(heartbeat.nodeId())) {
@@ -152,6 +165,9 @@ public final class LeaseGranter {
 
     /** Once a heartbeat period. */
     public void tick(long periodMillis) {
+        pauseNanos = PAUSE_PERIODS * TimeUnit.MILLISECONDS.toNanos(periodMillis);
+        graceTicks = wasPaused() ? GRACE_TICKS : Math.max(0, graceTicks - 1);
+        lastTickNanos = clock.getAsLong();
         if (!leads()) {
             lastIndexByNode.clear();
             takeovers.endTerm();
@@ -175,8 +191,12 @@ public final class LeaseGranter {
         }
     }
 
+    private boolean wasPaused() {
+        return clock.getAsLong() - lastTickNanos > pauseNanos;
+    }
+
     private void takeOver() {
-        if (leads()) {
+        if (leads() && graceTicks == 0 && !wasPaused()) {
             takeovers.tick(published.view(), clock.getAsLong());
         }
     }
@@ -306,6 +326,7 @@ public final class LeaseGranter {
             // A new leader knows of no lease: all may hold one, counted from now, until it hears
             // that the last one was granted earlier.
             servedTerm = term;
+            graceTicks = GRACE_TICKS;
             takeovers.beginTerm(clock.getAsLong());
             earlier.begin(term, raftNode.beginTerm(term), leases::earlierLeadersEnded);
             features.newTerm();

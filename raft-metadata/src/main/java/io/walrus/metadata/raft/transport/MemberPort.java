@@ -1,7 +1,6 @@
 package io.walrus.metadata.raft.transport;
 
 import io.vertx.core.AsyncResult;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -37,15 +36,14 @@ public final class MemberPort {
     private static final long HELLO_TIMEOUT_MILLIS = 2_000;
     private static final int SESSIONS_MAX = 256;
 
-    /** All outgoing connections share one event loop, so one wake-up serves a round of calls. */
-    private final Context context;
+    private final PortLoop loop;
 
     private final MemberPolicy policy;
     private final String secret;
     private final ScheduledExecutorService timer;
     private final Executor work;
     private final long connectTimeoutMillis;
-    private final SelfClosed selfClosed;
+
     private final NetServer server;
     private final NetClient client;
     private final SecureRandom random = new SecureRandom();
@@ -68,13 +66,12 @@ public final class MemberPort {
         this.timer = timer;
         this.work = work;
         this.connectTimeoutMillis = connectTimeoutMillis;
-        this.context = vertx.getOrCreateContext();
-        this.selfClosed = new SelfClosed(vertx);
+        this.loop = new PortLoop(vertx);
         this.server =
                 vertx.createNetServer(
                         new NetServerOptions().setTcpNoDelay(true).setReuseAddress(true));
         this.client =
-                selfClosed.open(
+                loop.open(
                         () ->
                                 vertx.createNetClient(
                                         new NetClientOptions()
@@ -85,7 +82,7 @@ public final class MemberPort {
 
     /** Binds the server to that address and no other; the port it got. */
     public Future<Integer> listen(String host, int port) {
-        return selfClosed.open(() -> server.listen(port, host)).map(NetServer::actualPort);
+        return loop.open(() -> server.listen(port, host)).map(NetServer::actualPort);
     }
 
     /** Says who handles the requests of that name, on the port's executor. */
@@ -192,7 +189,8 @@ public final class MemberPort {
         // NetClient.close() returns null if Vert.x has closed and it was garbage collected.
         return server.close()
                 .eventually(
-                        () -> Objects.requireNonNullElse(client.close(), Future.succeededFuture()));
+                        () -> Objects.requireNonNullElse(client.close(), Future.succeededFuture()))
+                .onComplete(done -> loop.close());
     }
 
     private PeerConnection link(String address) {
@@ -220,11 +218,14 @@ public final class MemberPort {
      * meanwhile throws, and who waits for the connection shall hear that.
      */
     void connect(int port, String host, Handler<AsyncResult<NetSocket>> opened) {
-        context.runOnContext(
-                now ->
-                        Future.<NetSocket>future(
-                                        socket -> client.connect(port, host).onComplete(socket))
-                                .onComplete(opened));
+        loop.context()
+                .runOnContext(
+                        now ->
+                                Future.<NetSocket>future(
+                                                socket ->
+                                                        client.connect(port, host)
+                                                                .onComplete(socket))
+                                        .onComplete(opened));
     }
 
     private void accept(NetSocket socket) {
