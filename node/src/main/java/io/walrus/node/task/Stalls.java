@@ -17,6 +17,10 @@ public final class Stalls {
     /** Longer than a failover takes, including the election of a metadata leader. */
     public static final long STALLED_MILLIS = 10_000;
 
+    /** An outage can affect every topic, so only this many pieces of work are logged in a row. */
+    static final int LOGGED_MAX = 10;
+
+    private static final long LOG_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final System.Logger LOG = System.getLogger(Stalls.class.getName());
 
     /** The work that is tracked. */
@@ -44,6 +48,9 @@ public final class Stalls {
     private final Map<Key, Work> unfinished = new ConcurrentHashMap<>();
 
     private final Ticker ticker = new Ticker(this::tick);
+
+    private int loggedCount;
+    private long firstLoggedNanos;
 
     public Stalls(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -75,7 +82,7 @@ public final class Stalls {
             if (!work.isNeeded.getAsBoolean()) {
                 unfinished.remove(work.key, work);
                 work.log.succeeded();
-            } else if (work.idleMillis() >= STALLED_MILLIS && !work.isReported) {
+            } else if (work.idleMillis() >= STALLED_MILLIS && !work.isReported && work.mayLog()) {
                 work.isReported = true;
                 LOG.log(
                         System.Logger.Level.WARNING,
@@ -86,6 +93,20 @@ public final class Stalls {
             }
         }
         return !unfinished.isEmpty();
+    }
+
+    private synchronized boolean admitToLog() {
+        long now = scheduler.nanoTime();
+        if (loggedCount == 0 || now - firstLoggedNanos >= LOG_PERIOD_NANOS) {
+            firstLoggedNanos = now;
+            loggedCount = 0;
+        }
+        if (++loggedCount == LOGGED_MAX + 1) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "more segments have problems than are logged; run 'walrus cluster health' to see them");
+        }
+        return loggedCount <= LOGGED_MAX;
     }
 
     /** The stalled work, longest first. */
@@ -113,6 +134,7 @@ public final class Stalls {
         private volatile long progressNanos = scheduler.nanoTime();
         private volatile String cause = "it is waiting for other nodes";
         private volatile boolean isReported;
+        private volatile boolean isLogged;
 
         private Work(Kind kind, Key key, BooleanSupplier isNeeded) {
             this.kind = kind;
@@ -123,7 +145,16 @@ public final class Stalls {
         /** An attempt failed; the first failure is logged. */
         public void failed(String why) {
             cause = why;
-            log.failed(why);
+            if (mayLog()) {
+                log.failed(why);
+            }
+        }
+
+        private boolean mayLog() {
+            if (!isLogged && admitToLog()) {
+                isLogged = true;
+            }
+            return isLogged;
         }
 
         /** The work has advanced, although it is not finished. */
