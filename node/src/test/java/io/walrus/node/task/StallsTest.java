@@ -19,14 +19,17 @@ final class StallsTest {
         logger.addAppender(lines);
         try {
             for (int topic = 0; topic < 1_000; topic++) {
-                stalls.track(Stalls.Kind.SEAL, "stalled" + topic, topic, 1, () -> true).failed("no leader");
+                stalls.track(Stalls.Kind.SEAL, "stalled" + topic, topic, 1, () -> true)
+                        .failed("no leader");
             }
         } finally {
             logger.detachAppender(lines);
         }
         scheduler.advance(Stalls.STALLED_MILLIS);
 
-        assertThat(lines.list).filteredOn(line -> line.getFormattedMessage().contains("of stalled")).hasSize(Stalls.LOGGED_MAX);
+        assertThat(lines.list)
+                .filteredOn(line -> line.getFormattedMessage().contains("of stalled"))
+                .hasSize(Stalls.LOGGED_MAX);
         assertThat(stalls.stalled()).hasSize(1_000);
     }
 }

@@ -39,9 +39,13 @@ final class BusyMemberTest {
     void leaderThatWasPausedTakesNoSegmentFromLiveNodes() {
         var pausedNanos = new AtomicLong();
         try (var members = new Members(directory)) {
+            // After a pause, node 2 renews its lease long before the others do.
+            int[] heartbeatMillis = {300, 20, 330};
             for (int id = 1; id <= 3; id++) {
                 members.start(
-                        members.options(id).nanoClock(() -> System.nanoTime() + pausedNanos.get()));
+                        members.options(id)
+                                .heartbeatMillis(heartbeatMillis[id - 1])
+                                .nanoClock(() -> System.nanoTime() + pausedNanos.get()));
             }
             for (int id = 1; id <= 3; id++) {
                 Members.await(
@@ -49,7 +53,7 @@ final class BusyMemberTest {
             }
             var before = members.leader().view().topics();
 
-            for (int pause = 0; pause < 5; pause++) {
+            for (int pause = 0; pause < 8; pause++) {
                 long resumed = System.nanoTime() + pausedNanos.addAndGet(2 * leaseNanos());
                 Members.eventually(
                         () ->
