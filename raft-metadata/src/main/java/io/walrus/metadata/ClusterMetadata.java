@@ -39,6 +39,7 @@ import org.pcollections.TreePSet;
  *     does not support it cannot read the cluster's log
  * @param retention the retention rule for topics that have no rule of their own
  * @param kafkaAddresses the addresses that nodes advertise to Kafka clients, by node id
+ * @param traits what nodes have reported about themselves, by node id; see {@link #traitsOf}
  */
 public record ClusterMetadata(
         String clusterId,
@@ -53,7 +54,8 @@ public record ClusterMetadata(
         SortedMap<Integer, ProposalHistory> proposals,
         int featureLevel,
         RetentionRule retention,
-        SortedMap<Integer, KafkaAddress> kafkaAddresses) {
+        SortedMap<Integer, KafkaAddress> kafkaAddresses,
+        SortedMap<Integer, NodeTraits> traits) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -99,7 +101,7 @@ public record ClusterMetadata(
                 RetentionRule.EVERYTHING);
     }
 
-    /** Creates a state in which no node has a Kafka address. */
+    /** Creates a state in which no node has a Kafka address or traits. */
     public ClusterMetadata(
             String clusterId,
             long version,
@@ -126,6 +128,7 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 retention,
+                Collections.emptySortedMap(),
                 Collections.emptySortedMap());
     }
 
@@ -137,6 +140,7 @@ public record ClusterMetadata(
         topics = shared(topics);
         proposals = shared(proposals);
         kafkaAddresses = shared(kafkaAddresses);
+        traits = shared(traits);
     }
 
     /** A map that cannot change, and whose changed copies share all but a path with it. */
@@ -302,6 +306,11 @@ public record ClusterMetadata(
         return Optional.ofNullable(kafkaAddresses.get(nodeId));
     }
 
+    /** Returns what the node has reported about itself, or {@link NodeTraits#NONE}. */
+    public NodeTraits traitsOf(int nodeId) {
+        return traits.getOrDefault(nodeId, NodeTraits.NONE);
+    }
+
     public Optional<SegmentMetadata> segment(SegmentId id) {
         TopicMetadata topic = topics.get(id.topic());
         return topic == null ? Optional.empty() : topic.segment(id.number());
@@ -333,7 +342,8 @@ public record ClusterMetadata(
                 proposals,
                 level,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     ClusterMetadata founded(MetadataCommand.FoundCluster by) {
@@ -350,7 +360,8 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     ClusterMetadata withReplicationFactor(int replicas) {
@@ -367,7 +378,8 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     ClusterMetadata withRetention(RetentionRule rule) {
@@ -384,7 +396,8 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 rule,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     ClusterMetadata withNodes(
@@ -402,7 +415,8 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     ClusterMetadata withKafkaAddress(int nodeId, Optional<KafkaAddress> address) {
@@ -421,7 +435,28 @@ public record ClusterMetadata(
                 retention,
                 address.isPresent()
                         ? with(kafkaAddresses, nodeId, address.get())
-                        : without(kafkaAddresses, nodeId));
+                        : without(kafkaAddresses, nodeId),
+                traits);
+    }
+
+    ClusterMetadata withTraits(int nodeId, NodeTraits next) {
+        return new ClusterMetadata(
+                clusterId,
+                version,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                kafkaAddresses,
+                next.equals(NodeTraits.NONE)
+                        ? without(traits, nodeId)
+                        : with(traits, nodeId, next));
     }
 
     /** Applies a change to every partition of the topic that the given one belongs to. */
@@ -452,7 +487,8 @@ public record ClusterMetadata(
                 proposals,
                 featureLevel,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 
     private ClusterMetadata withProposals(SortedMap<Integer, ProposalHistory> newProposals) {
@@ -469,6 +505,7 @@ public record ClusterMetadata(
                 newProposals,
                 featureLevel,
                 retention,
-                kafkaAddresses);
+                kafkaAddresses,
+                traits);
     }
 }

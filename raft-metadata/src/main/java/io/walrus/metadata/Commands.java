@@ -110,6 +110,12 @@ final class Commands {
         if (command instanceof SetKafkaAddress set) {
             return NodeCommands.setKafkaAddress(state, set);
         }
+        if (command instanceof OperationsCommand.SetNodeTraits set) {
+            return NodeCommands.setTraits(state, set);
+        }
+        if (command instanceof OperationsCommand.DeleteCursor delete) {
+            return TopicCommands.deleteCursor(state, delete);
+        }
         if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);
         }

@@ -26,6 +26,8 @@ import java.util.concurrent.CompletionStage;
  * addresses, and deduplication across segments.</td></tr>
  * <tr><td>7</td><td>Commands, peer requests and files that cover many topics at once, and
  * {@linkplain SegmentMetadata#isUnused() unused} segments.</td></tr>
+ * <tr><td>8</td><td>Zones and other {@link NodeTraits}, the deletion of named cursors, and restores
+ * from a backup.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -60,8 +62,11 @@ public final class FeatureLevel {
     /** The number of topics, counting each partition, from which {@link #BATCHES} is used. */
     public static final int MANY_TOPICS = 64;
 
+    /** Zones, the deletion of named cursors, and restores from a backup. */
+    public static final int OPERATIONS = 8;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 7;
+    public static final int NEWEST = 8;
 
     private FeatureLevel() {}
 

@@ -562,8 +562,8 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** A command that requires {@link FeatureLevel#BATCHES}. */
-    sealed interface OfBatches extends MetadataCommand permits UseSegment {}
+    /** A command that requires {@link FeatureLevel#BATCHES} or a later level. */
+    sealed interface OfLaterLevels extends MetadataCommand permits UseSegment, OperationsCommand {}
 
     /**
      * The leader and the replicas of a new segment.

@@ -92,6 +92,16 @@ final class NodeCommands {
                                                 state.withKafkaAddress(id, command.address())));
     }
 
+    static Transition setTraits(ClusterMetadata state, OperationsCommand.SetNodeTraits command) {
+        int id = command.nodeId();
+        return checkBoot(state, id, command.storeId(), command.boot())
+                .orElseGet(
+                        () ->
+                                state.traitsOf(id).equals(command.traits())
+                                        ? Commands.unchanged(state)
+                                        : Commands.changed(state.withTraits(id, command.traits())));
+    }
+
     /** A refusal unless the node is registered with that store in that boot. */
     private static Optional<Transition> checkBoot(
             ClusterMetadata state, int nodeId, String storeId, long boot) {
@@ -173,7 +183,8 @@ final class NodeCommands {
                 state.withNodes(
                                 ClusterMetadata.without(state.nodes(), node.id()),
                                 state.drainingWithout(node.id()))
-                        .withKafkaAddress(node.id(), Optional.empty()));
+                        .withKafkaAddress(node.id(), Optional.empty())
+                        .withTraits(node.id(), NodeTraits.NONE));
     }
 
     private static Optional<SegmentId> segmentThat(

@@ -132,6 +132,20 @@ final class TopicCommands {
                         state.withTopic(topic.withNamedCursor(command.name(), command.place())));
     }
 
+    static Transition deleteCursor(ClusterMetadata state, OperationsCommand.DeleteCursor command) {
+        TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
+        if (topic == null) {
+            return gone(state, command.topic());
+        }
+        return topic.namedCursors().containsKey(command.name())
+                ? Commands.changed(
+                        state.withTopic(
+                                topic.withNamedCursors(
+                                        ClusterMetadata.without(
+                                                topic.namedCursors(), command.name()))))
+                : Commands.unchanged(state);
+    }
+
     static Transition move(ClusterMetadata state, MoveCursor command) {
         TopicMetadata topic = topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {

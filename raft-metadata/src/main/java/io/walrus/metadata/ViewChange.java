@@ -32,6 +32,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
             ClusterMetadata before, MetadataCommand command, ClusterMetadata next) {
         if (next.nodes() != before.nodes()
                 || next.draining() != before.draining()
+                || next.traits() != before.traits()
                 || command instanceof MetadataCommand.SetReplicas) {
             return whole(next);
         }

@@ -241,6 +241,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("draining", fields.arrayNode());
         fields.putIfAbsent("retention", JSON.valueToTree(RetentionRule.EVERYTHING));
         fields.putIfAbsent("kafkaAddresses", fields.objectNode());
+        fields.putIfAbsent("traits", fields.objectNode());
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(
                 rest.clusterId(),
@@ -255,7 +256,8 @@ public final class MetadataCodec {
                 rest.proposals(),
                 rest.featureLevel(),
                 rest.retention(),
-                rest.kafkaAddresses());
+                rest.kafkaAddresses(),
+                rest.traits());
     }
 
     private static void checkLevel(JsonNode level) {

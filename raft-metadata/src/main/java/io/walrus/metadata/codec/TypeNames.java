@@ -6,6 +6,8 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeTraits;
+import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -28,6 +30,8 @@ final class TypeNames {
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
     @JsonSubTypes({
+        @JsonSubTypes.Type(value = OperationsCommand.SetNodeTraits.class, name = "set-node-traits"),
+        @JsonSubTypes.Type(value = OperationsCommand.DeleteCursor.class, name = "delete-cursor"),
         @JsonSubTypes.Type(value = MetadataCommand.FoundCluster.class, name = "found-cluster"),
         @JsonSubTypes.Type(value = MetadataCommand.RegisterNode.class, name = "register-node"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveNode.class, name = "remove-node"),
@@ -89,7 +93,8 @@ final class TypeNames {
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = KeepsEverything.class)
                     RetentionRule retention,
             @JsonInclude(JsonInclude.Include.NON_EMPTY)
-                    SortedMap<Integer, KafkaAddress> kafkaAddresses) {}
+                    SortedMap<Integer, KafkaAddress> kafkaAddresses,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits) {}
 
     /** A node that was never moved, likewise. */
     record OfNodes(@JsonInclude(JsonInclude.Include.NON_EMPTY) String raftName) {}
