@@ -9,6 +9,8 @@ import static io.walrus.node.options.NodeOption.MEMORY_BYTES_MAX;
 import static io.walrus.node.options.NodeOption.MONITOR_MILLIS;
 import static io.walrus.node.options.NodeOption.NODE_ID;
 import static io.walrus.node.options.NodeOption.RAFT_PORT;
+import static io.walrus.node.options.NodeOption.RAFT_TLS;
+import static io.walrus.node.options.NodeOption.REBALANCE_RATE;
 import static io.walrus.node.options.NodeOption.REPLICAS;
 import static io.walrus.node.options.NodeOption.RPC_TIMEOUT_MILLIS;
 import static io.walrus.node.options.NodeOption.SEGMENT_BYTES_MAX;
@@ -107,6 +109,12 @@ import java.util.Map;
  *     empty to derive it from the address that the node listens on
  * @param kafkaAutoCreate whether Kafka clients create the topics that they use
  * @param kafkaPartitions the default number of partitions of a topic that a Kafka client creates
+ * @param zone the failure domain of this node, such as a rack or an availability zone, or empty for
+ *     none
+ * @param rebalanceRate the maximum number of bytes per second that this node copies to rebalance
+ *     segments; 0 turns rebalancing off
+ * @param raftTls whether Raft traffic uses TLS with the client port's certificate: {@code off},
+ *     {@code optional} or {@code required}
  */
 public record NodeOptions(
         int nodeId,
@@ -152,7 +160,10 @@ public record NodeOptions(
         String kafkaHost,
         String kafkaAdvertise,
         boolean kafkaAutoCreate,
-        int kafkaPartitions) {
+        int kafkaPartitions,
+        String zone,
+        long rebalanceRate,
+        String raftTls) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -200,97 +211,13 @@ public record NodeOptions(
         KAFKA_PARTITIONS.check(kafkaPartitions);
         kafkaHost = OptionRules.hostOf("Kafka host", kafkaHost);
         OptionRules.checkKafkaAdvertise(kafkaAdvertise);
+        OptionRules.checkZone(zone);
+        REBALANCE_RATE.check(rebalanceRate);
+        raftTls = raftTls.strip().toLowerCase(Locale.ROOT);
+        OptionRules.checkRaftTls(raftTls, tlsCert);
     }
 
-    /** Creates options without a Kafka port. */
-    public NodeOptions(
-            int nodeId,
-            String dataDir,
-            String instanceKey,
-            String clientHost,
-            int clientPort,
-            String raftHost,
-            int raftPort,
-            String raftAdvertiseHost,
-            String clientAdvertise,
-            List<String> join,
-            String clusterSecret,
-            boolean allowInsecure,
-            String fsync,
-            String reads,
-            long segmentEntriesMax,
-            long segmentBytesMax,
-            long monitorMillis,
-            long rpcTimeoutMillis,
-            int frameBytesMax,
-            int connectionsMax,
-            int topicsMax,
-            int inFlightRequestsMax,
-            int inFlightBytesMax,
-            long idleMillis,
-            long frameMillis,
-            long slowReaderMillis,
-            int storageWorkers,
-            String httpHost,
-            int httpPort,
-            int httpConnectionsMax,
-            long httpRequestMillis,
-            boolean httpTls,
-            String tlsCert,
-            String tlsKey,
-            String tlsCa,
-            String tokensFile,
-            int replicas,
-            String storage,
-            long memoryBytesMax) {
-        this(
-                nodeId,
-                dataDir,
-                instanceKey,
-                clientHost,
-                clientPort,
-                raftHost,
-                raftPort,
-                raftAdvertiseHost,
-                clientAdvertise,
-                join,
-                clusterSecret,
-                allowInsecure,
-                fsync,
-                reads,
-                segmentEntriesMax,
-                segmentBytesMax,
-                monitorMillis,
-                rpcTimeoutMillis,
-                frameBytesMax,
-                connectionsMax,
-                topicsMax,
-                inFlightRequestsMax,
-                inFlightBytesMax,
-                idleMillis,
-                frameMillis,
-                slowReaderMillis,
-                storageWorkers,
-                httpHost,
-                httpPort,
-                httpConnectionsMax,
-                httpRequestMillis,
-                httpTls,
-                tlsCert,
-                tlsKey,
-                tlsCa,
-                tokensFile,
-                replicas,
-                storage,
-                memoryBytesMax,
-                NO_PORT,
-                "",
-                "",
-                (boolean) KAFKA_AUTO_CREATE.byDefault(),
-                (int) KAFKA_PARTITIONS.byDefault());
-    }
-
-    /** Creates options with the default memory budget, which is derived from the heap size. */
+    /** Creates options in which everything after {@code storage} has its default value. */
     public NodeOptions(
             int nodeId,
             String dataDir,
@@ -369,10 +296,18 @@ public record NodeOptions(
                 tokensFile,
                 replicas,
                 storage,
-                (long) MEMORY_BYTES_MAX.byDefault());
+                (long) MEMORY_BYTES_MAX.byDefault(),
+                NO_PORT,
+                "",
+                "",
+                (boolean) KAFKA_AUTO_CREATE.byDefault(),
+                (int) KAFKA_PARTITIONS.byDefault(),
+                "",
+                (long) REBALANCE_RATE.byDefault(),
+                (String) RAFT_TLS.byDefault());
     }
 
-    /** Creates options with the default number of replicas, storage backend and memory budget. */
+    /** Creates options in which everything after {@code tokensFile} has its default value. */
     public NodeOptions(
             int nodeId,
             String dataDir,
@@ -591,5 +526,8 @@ public record NodeOptions(
         public String kafkaAdvertise;
         public boolean kafkaAutoCreate;
         public int kafkaPartitions;
+        public String zone;
+        public long rebalanceRate;
+        public String raftTls;
     }
 }

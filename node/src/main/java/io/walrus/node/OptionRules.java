@@ -70,6 +70,26 @@ final class OptionRules {
         }
     }
 
+    static void checkRaftTls(String raftTls, String tlsCert) {
+        if (!List.of("off", "optional", "required").contains(raftTls)) {
+            throw new IllegalArgumentException(
+                    "Raft TLS: expected off, optional or required, got '" + raftTls + "'");
+        }
+        if (!raftTls.equals("off") && tlsCert.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--raft-tls %s requires a certificate and its key; set --tls-cert and --tls-key"
+                            .formatted(raftTls));
+        }
+    }
+
+    static void checkZone(String zone) {
+        if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
+            throw new IllegalArgumentException(
+                    "zone: expected up to 63 letters, digits, '.', '_' and '-', such as eu-west-1a, got '%s'"
+                            .formatted(zone));
+        }
+    }
+
     static void checkTokens(String tokensFile, String clusterSecret) {
         if (!tokensFile.isEmpty() && clusterSecret.isEmpty()) {
             throw new IllegalArgumentException(

@@ -2,12 +2,14 @@ package io.walrus.node.command;
 
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
+import io.walrus.text.ByteSize;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.TypeConversionException;
 
 /** Adds the flags of all node options to a command, and reads back which were given. */
 final class OptionFlags implements IModelTransformer {
@@ -47,11 +49,24 @@ final class OptionFlags implements IModelTransformer {
                             .splitRegex(",")
                             .paramLabel(option.valueLabel())
                             .build();
+            case BYTES ->
+                    flag.type(Long.class)
+                            .converters(OptionFlags::bytes)
+                            .paramLabel(option.valueLabel())
+                            .build();
             default ->
                     flag.type(option.byDefault().getClass())
                             .paramLabel(option.valueLabel())
                             .build();
         };
+    }
+
+    private static long bytes(String text) {
+        return ByteSize.parse(text)
+                .orElseThrow(
+                        () ->
+                                new TypeConversionException(
+                                        "expected a size such as 32MiB, got '%s'".formatted(text)));
     }
 
     static OptionValues given(CommandSpec command) {

@@ -131,6 +131,14 @@ public enum NodeOption {
                             "Address that other nodes use to reach this node's Raft port")
                     .unset("the Raft host and port")
                     .flag("HOST[:PORT]", "--raft-advertise-host")),
+    RAFT_TLS(
+            row(
+                            "raftTls",
+                            Kind.TEXT,
+                            "off",
+                            "TLS for Raft traffic, using the client port's certificate: off, optional (while a"
+                                    + " cluster switches over) or required")
+                    .flag("MODE", "--raft-tls")),
     CLIENT_ADVERTISE(
             row(
                             "clientAdvertise",
@@ -235,6 +243,23 @@ public enum NodeOption {
                                     + " cluster")
                     .range("replicas", 1, 7, "1 to 7")
                     .flag("N", "--replicas")),
+    ZONE(
+            row(
+                            "zone",
+                            Kind.TEXT,
+                            "",
+                            "Rack or availability zone of this node; replicas and voters are spread"
+                                    + " across zones")
+                    .flag("NAME", "--zone")),
+    REBALANCE_RATE(
+            row(
+                            "rebalanceRate",
+                            Kind.BYTES,
+                            32L << 20,
+                            "Maximum amount of data per second that this node copies to rebalance"
+                                    + " segments; 0 turns rebalancing off")
+                    .range("rebalance rate", 0, Long.MAX_VALUE, "0 (off) or more bytes per second")
+                    .flag("SIZE", "--rebalance-rate")),
     SEGMENT_ENTRIES_MAX(
             row(
                             "segmentEntriesMax",
