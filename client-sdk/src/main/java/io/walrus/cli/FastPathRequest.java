@@ -40,8 +40,16 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
 
     /** What the arguments ask for; null: written in some other way, or wrongly. */
     static FastPathRequest of(String[] arguments, Charset argumentCharset) {
+        return of(arguments, argumentCharset, "");
+    }
+
+    /**
+     * Like {@link #of(String[], Charset)}, with the value of {@code WALRUS_ADDR}, which may be
+     * empty.
+     */
+    static FastPathRequest of(String[] arguments, Charset argumentCharset, String defaultAddress) {
         List<String> words = Arrays.asList(arguments);
-        String address = HOST + ":" + PORT;
+        String address = defaultAddress.isEmpty() ? HOST + ":" + PORT : defaultAddress;
         int size = words.size();
         if (size > 2 && words.get(0).equals("--addr")) {
             address = words.get(1);

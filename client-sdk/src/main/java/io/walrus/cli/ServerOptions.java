@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Which server, and how long to wait for it; may stand before or after the command's name. */
@@ -31,7 +32,8 @@ final class ServerOptions {
             paramLabel = "HOST[:PORT]",
             description =
                     "The server's address, or a comma-separated list from which the"
-                            + " first reachable server is used. Default: 127.0.0.1:8080.")
+                            + " first reachable server is used. Default: the environment variable"
+                            + " WALRUS_ADDR, or 127.0.0.1:8080.")
     private String addresses;
 
     @Option(
@@ -71,13 +73,33 @@ final class ServerOptions {
             description = "The private key (PEM) for --tls-cert.")
     private Path tlsKey;
 
+    /**
+     * Like {@link #clientOptions(ServerOptions)}, with the value of {@code WALRUS_ADDR} for the
+     * case that neither has {@code --addr}.
+     */
+    WalrusClientOptions clientOptions(ServerOptions others, String defaultAddress) {
+        if (addresses != null || others.addresses != null || defaultAddress.isEmpty()) {
+            return clientOptions(others);
+        }
+        try {
+            return clientOptionsAt(defaultAddress, others);
+        } catch (IllegalArgumentException invalid) {
+            throw new CliFailure(
+                    ExitCode.USAGE, "environment variable WALRUS_ADDR: " + invalid.getMessage());
+        }
+    }
+
     /** These, and where they are silent, the others. */
     WalrusClientOptions clientOptions(ServerOptions others) {
+        return clientOptionsAt(addresses != null ? addresses : others.addresses, others);
+    }
+
+    private WalrusClientOptions clientOptionsAt(@Nullable String where, ServerOptions others) {
         Duration wait =
                 timeout != null
                         ? timeout
                         : others.timeout != null ? others.timeout : DEFAULT_TIMEOUT;
-        String where = addresses != null ? addresses : others.addresses;
+
         int waitMillis = (int) Math.max(1, Math.min(Integer.MAX_VALUE, wait.toMillis()));
         WalrusClientOptions options =
                 new WalrusClientOptions()
