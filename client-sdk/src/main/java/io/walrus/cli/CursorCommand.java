@@ -10,7 +10,12 @@ import picocli.CommandLine.Spec;
         name = "cursor",
         description = "Manage a topic's named cursors and its shared cursor.",
         mixinStandardHelpOptions = true,
-        subcommands = {CursorListCommand.class, CursorCommitCommand.class, CursorSkipCommand.class})
+        subcommands = {
+            CursorListCommand.class,
+            CursorCommitCommand.class,
+            CursorSkipCommand.class,
+            CursorDeleteCommand.class
+        })
 final class CursorCommand implements Runnable {
 
     @ParentCommand private WalrusCommand root;

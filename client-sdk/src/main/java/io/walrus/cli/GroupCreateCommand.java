@@ -31,7 +31,7 @@ final class GroupCreateCommand implements Runnable {
             paramLabel = "PLACE",
             description =
                     "Where a new group starts: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as"
-                            + " -1h. An existing group cannot be moved. Default: beginning.")
+                            + " -1h. It does not move an existing group. Default: beginning.")
     private String from;
 
     @Option(
@@ -98,8 +98,9 @@ final class GroupCreateCommand implements Runnable {
     }
 
     /**
-     * Returns what to print on success. An existing group cannot be moved, but scripts repeat the
-     * command that created it. So the command fails only if it cannot be such a repetition.
+     * Returns what to print on success. This command does not move an existing group, but scripts
+     * repeat the command that created it. So the command fails only if it cannot be such a
+     * repetition.
      */
     private String checkStart(
             ServerConnection connection, String partition, Place start, boolean isFixed) {
@@ -119,7 +120,7 @@ final class GroupCreateCommand implements Runnable {
         var position = new Place(state.getInteger("segment"), state.getLong("offset"));
         String where = position + (partition.equals(group.topic()) ? "" : " in " + partition);
         String cure =
-                "To apply --from, discard the group's progress with 'walrus group delete %s %s --yes' and repeat this command"
+                "To move it, run 'walrus group move %s %s PLACE --yes'"
                         .formatted(group.topic(), group.name());
         if (!mayBeRepetition(state, position, start, isFixed)) {
             throw new CliFailure(

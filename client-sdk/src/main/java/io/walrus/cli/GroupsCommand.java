@@ -15,6 +15,7 @@ import picocli.CommandLine.Spec;
             GroupListCommand.class,
             GroupTakeCommand.class,
             GroupRedriveCommand.class,
+            GroupMoveCommand.class,
             GroupDeleteCommand.class
         })
 final class GroupsCommand implements Runnable {

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The offsets that Kafka consumer groups have committed in a topic, by the name of the group. */
@@ -44,10 +45,31 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
      */
     static KafkaGroups of(
             ServerConnection connection, TopicPartitions partitions, Consumer<String> warnings) {
+        return of(connection, List.of(partitions), warnings).get(0);
+    }
+
+    /** Returns the groups of each topic, in the given order. */
+    static List<KafkaGroups> of(
+            ServerConnection connection, List<TopicPartitions> topics, Consumer<String> warnings) {
+        Map<String, JsonObject> commits =
+                commitsOf(
+                        connection,
+                        topics.stream()
+                                .filter(TopicPartitions::supportsRecords)
+                                .flatMap(topic -> topic.names().stream())
+                                .toList(),
+                        warnings);
+        Map<String, OffsetRange> ranges =
+                TopicStates.offsets(connection, List.copyOf(commits.keySet()));
+        return topics.stream().map(topic -> of(topic, commits, ranges)).toList();
+    }
+
+    private static Map<String, JsonObject> commitsOf(
+            ServerConnection connection, List<String> partitions, Consumer<String> warnings) {
         Map<String, JsonObject> commits = new LinkedHashMap<>();
         List<Reply.Err> failures = new ArrayList<>();
         TopicStates.pipelined(
-                partitions.supportsRecords() ? partitions.names() : List.of(),
+                partitions,
                 name ->
                         connection
                                 .client()
@@ -71,22 +93,27 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
                             + failures.get(0).message());
         }
         commits.values().removeIf(JsonObject::isEmpty);
-        Map<String, OffsetRange> ranges =
-                TopicStates.offsets(connection, List.copyOf(commits.keySet()));
+        return commits;
+    }
+
+    private static KafkaGroups of(
+            TopicPartitions topic,
+            Map<String, JsonObject> commits,
+            Map<String, OffsetRange> ranges) {
         Map<String, List<Commit>> groups = new TreeMap<>();
-        commits.forEach(
-                (name, offsets) -> {
-                    OffsetRange range = ranges.get(name);
-                    for (String group : offsets.fieldNames()) {
-                        groups.computeIfAbsent(group, first -> new ArrayList<>())
-                                .add(
-                                        new Commit(
-                                                Partition.of(name).index(),
-                                                offsets.getLong(group),
-                                                range == null ? null : range.end()));
-                    }
-                });
-        return new KafkaGroups(partitions.name(), groups);
+        for (String name : topic.names()) {
+            JsonObject offsets = commits.getOrDefault(name, new JsonObject());
+            OffsetRange range = ranges.get(name);
+            for (String group : offsets.fieldNames()) {
+                groups.computeIfAbsent(group, first -> new ArrayList<>())
+                        .add(
+                                new Commit(
+                                        Partition.of(name).index(),
+                                        offsets.getLong(group),
+                                        range == null ? null : range.end()));
+            }
+        }
+        return new KafkaGroups(topic.name(), groups);
     }
 
     boolean isEmpty() {
@@ -94,27 +121,39 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
     }
 
     String table() {
+        return table(List.of(this), false);
+    }
+
+    static String table(List<KafkaGroups> topics, boolean showsTopic) {
         TextTable table =
-                new TextTable()
+                (showsTopic ? new TextTable().words("TOPIC") : new TextTable())
                         .words("KAFKA-GROUP")
                         .numbers("PARTITION")
                         .numbers("COMMITTED")
                         .numbers("END")
                         .numbers("LAG");
+        topics.forEach(topic -> topic.addRows(table, showsTopic));
+        return table.text();
+    }
+
+    private void addRows(TextTable table, boolean showsTopic) {
         groups.forEach(
                 (group, commits) -> {
                     // Kafka allows any character in the name of a group.
                     String shown = group.replaceAll("\\p{Cc}", "?");
-                    commits.forEach(
-                            at ->
-                                    table.row(
-                                            shown,
-                                            at.partition(),
-                                            at.committed(),
-                                            Objects.toString(at.end(), "-"),
-                                            Objects.toString(at.lag(), "-")));
+                    for (Commit at : commits) {
+                        table.row(
+                                Stream.of(
+                                                topic,
+                                                shown,
+                                                at.partition(),
+                                                at.committed(),
+                                                Objects.toString(at.end(), "-"),
+                                                Objects.toString(at.lag(), "-"))
+                                        .skip(showsTopic ? 0 : 1)
+                                        .toArray());
+                    }
                 });
-        return table.text();
     }
 
     JsonArray json() {

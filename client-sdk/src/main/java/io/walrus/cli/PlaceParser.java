@@ -80,6 +80,20 @@ final class PlaceParser {
                 text);
     }
 
+    /**
+     * Like {@link #parse}, for a destructive command: ten digits meant as an offset would be read
+     * as Unix time.
+     */
+    static PlaceParser parseUnambiguous(CommandLine command, String name, String text) {
+        if (text.strip().matches("[0-9]+")) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "%s must not be a bare number, got %s; write offset:%s for a topic offset, or @%s for Unix time"
+                            .formatted(name, text, text, text));
+        }
+        return parse(command, name, text);
+    }
+
     private static String hint(String text) {
         if (text.matches("-[0-9]+")) {
             return "; -n " + text.substring(1) + " shows that many entries from the end";

@@ -17,6 +17,7 @@ import picocli.CommandLine.Spec;
             TopicPartitionsCommand.class,
             TopicDeleteCommand.class,
             TopicTrimCommand.class,
+            TopicPurgeCommand.class,
             TopicRollCommand.class,
             TopicReadsCommand.class,
             TopicReplicasCommand.class,

@@ -113,10 +113,10 @@ final class TopicStates {
     }
 
     /** Asks about many topics at once, and returns the answers in the order of the names. */
-    static <T> void pipelined(
-            List<String> names, Function<String, Future<T>> ask, BiConsumer<String, T> answered) {
+    static <N, T> void pipelined(
+            List<N> names, Function<N, Future<T>> ask, BiConsumer<N, T> answered) {
         for (int from = 0; from < names.size(); from += PIPELINED_MAX) {
-            List<String> some = names.subList(from, Math.min(names.size(), from + PIPELINED_MAX));
+            List<N> some = names.subList(from, Math.min(names.size(), from + PIPELINED_MAX));
             List<Future<T>> answers = some.stream().map(ask).toList();
             for (int i = 0; i < some.size(); i++) {
                 answered.accept(some.get(i), ServerConnection.await(answers.get(i)));

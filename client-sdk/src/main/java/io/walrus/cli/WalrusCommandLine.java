@@ -166,8 +166,9 @@ public final class WalrusCommandLine {
 
     private static CommandLine groupCommand() {
         CommandLine group = new CommandLine(new GroupsCommand());
-        // --from -1h
+        // --from -1h, and move orders billing -1h
         group.getSubcommands().get("create").setUnmatchedOptionsAllowedAsOptionParameters(true);
+        group.getSubcommands().get("move").setUnmatchedOptionsArePositionalParams(true);
         return group;
     }
 

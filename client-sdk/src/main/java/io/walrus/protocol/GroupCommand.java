@@ -95,6 +95,19 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
+    /**
+     * Makes a group continue at a place. Entries before it count as done, and all others are
+     * delivered as if they were new.
+     */
+    record Move(String topic, String group, int segment, long offset) implements GroupCommand {
+        public Move {
+            TopicName.check(topic);
+            checkName(group);
+            Range.segment(segment);
+            Range.offset(offset);
+        }
+    }
+
     /** Returns the state of a group as JSON. */
     record State(String topic, String group) implements GroupCommand {
         public State {

@@ -138,6 +138,18 @@ final class GroupVerbs {
                     in -> new GroupCommand.Redrive(in.name(), in.name()),
                     (redrive, out) -> out.word(redrive.group()));
 
+    static final VerbRow<GroupCommand.Move> GROUPMOV =
+            new VerbRow<>(
+                    GroupCommand.Move.class,
+                    Effect.ONCE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.OK,
+                    "GROUPMOV <topic> <group> <segment> <offset>",
+                    in -> new GroupCommand.Move(in.name(), in.name(), in.integer(), in.number()),
+                    (move, out) ->
+                            out.word(move.group()).number(move.segment()).number(move.offset()));
+
     private GroupVerbs() {}
 
     private static GroupCommand.Set readSettings(Arguments in) {

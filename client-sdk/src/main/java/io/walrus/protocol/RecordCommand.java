@@ -92,6 +92,14 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /** Deletes a named cursor, if it exists, in one partition or in all partitions of a topic. */
+    record DeleteCursor(String topic, String name) implements RecordCommand {
+        public DeleteCursor {
+            TopicName.check(topic);
+            TopicName.checkCursor(name);
+        }
+    }
+
     /** Creates a topic with that many partitions, or adds partitions to an existing topic. */
     record Partitions(String topic, int count) implements RecordCommand {
         public Partitions {

@@ -143,5 +143,16 @@ final class RecordVerbs {
                     in -> new RecordCommand.WaitAny(in.name(), in.integer(), in.entries()),
                     (wait, out) -> out.number(wait.waitMillis()).entries(wait.entries()));
 
+    static final VerbRow<RecordCommand.DeleteCursor> CURSDEL =
+            new VerbRow<>(
+                    RecordCommand.DeleteCursor.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.OK,
+                    "CURSDEL <topic> <name>",
+                    in -> new RecordCommand.DeleteCursor(in.name(), in.name()),
+                    (delete, out) -> out.word(delete.name()));
+
     private RecordVerbs() {}
 }

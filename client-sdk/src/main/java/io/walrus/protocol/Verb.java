@@ -416,7 +416,9 @@ public enum Verb {
 
     BULK(ReplicaVerbs.BULK),
 
-    WAITANY(RecordVerbs.WAITANY);
+    WAITANY(RecordVerbs.WAITANY),
+    CURSDEL(RecordVerbs.CURSDEL),
+    GROUPMOV(GroupVerbs.GROUPMOV);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -62,7 +62,7 @@ class GroupCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isOne();
         assertThat(run.err())
-                .contains("is at 3:7", "nothing was changed", "walrus group delete t g --yes");
+                .contains("is at 3:7", "nothing was changed", "walrus group move t g PLACE --yes");
         assertThat(server.received())
                 .hasOnlyElementsOfTypes(Command.State.class, GroupCommand.State.class);
     }

@@ -253,6 +253,13 @@ class RoundTripTest {
                                                 new GroupCommand.Set(topic, set, n, n, n, dead))),
                 Combinators.combine(name(), group).as(GroupCommand.State::new),
                 Combinators.combine(name(), group).as(GroupCommand.Redrive::new),
+                Combinators.combine(
+                                name(),
+                                group,
+                                Arbitraries.integers().greaterOrEqual(1),
+                                Arbitraries.longs().greaterOrEqual(0))
+                        .as(GroupCommand.Move::new),
+                Combinators.combine(name(), group).as(RecordCommand.DeleteCursor::new),
                 Combinators.combine(name(), group).as(GroupCommand.Delete::new),
                 name().map(GroupCommand.Names::new));
     }

@@ -113,6 +113,59 @@ class CommandLinePartitionsTest {
     }
 
     @Test
+    void groupIsMovedInEveryPartitionAndListedWithoutItsTopic() {
+        fill("replayed");
+        run("group create replayed g").succeeded();
+
+        assertThat(run("group move replayed g end").failedWith(2)).contains("--yes");
+        assertThat(run("group move replayed g 1:1 --yes").failedWith(2)).contains("select one");
+        assertThat(run("group move replayed@0 g 1:3 --yes").failedWith(1)).contains("ends at 1:2");
+        assertThat(run("group move replayed@0 g 9:0 --yes").failedWith(1))
+                .contains("no such place");
+        assertThat(run("group move replayed typo end --yes").failedWith(1)).contains("NO_GROUP");
+        assertThat(run("group move replayed g end --dry-run").rows())
+                .hasSize(PARTITIONS)
+                .contains("would move group g of replayed@1 from 1:0 to 1:2");
+        assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 6 "));
+
+        run("group move replayed g end --yes").succeeded();
+        assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 0 "));
+
+        run("group move replayed g -1h --yes").succeeded();
+        run("group move replayed@2 g offset:1 --yes").succeeded();
+        assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 5 "));
+        assertThat(run("group take replayed@2 g -n 9").rows()).containsExactly("b2");
+    }
+
+    @Test
+    void cursorIsDeletedInEveryPartition() {
+        fill("marked");
+        run("cursor commit marked tpyo beginning").succeeded();
+        run("cursor commit marked kept end").succeeded();
+
+        assertThat(run("cursor delete marked tpyo").failedWith(2)).contains("--yes");
+        run("cursor delete marked tpyo --yes").succeeded();
+
+        assertThat(run("cursor list marked").rows().stream().skip(1))
+                .hasSize(PARTITIONS)
+                .allMatch(row -> row.startsWith("kept "));
+        assertThat(run("cursor delete marked tpyo --yes").failedWith(1))
+                .contains("has no cursor named tpyo");
+    }
+
+    @Test
+    void purgedTopicIsEmptyAndContinuesItsOffsets() {
+        fill("purged");
+
+        assertThat(run("topic purge purged").failedWith(2)).contains("all entries of purged");
+        run("topic purge purged --yes").succeeded();
+        run("put purged@1 later").succeeded();
+
+        assertThat(run("tail purged --from beginning").rows()).containsExactly("later");
+        assertThat(run("fetch purged@1 --offset 2").rows()).containsExactly("later");
+    }
+
+    @Test
     void tailShowsTheNewestEntriesOfAllPartitionsOldestFirst() {
         fill("merged");
         List<String> all = run("tail merged --from beginning --show time").rows();

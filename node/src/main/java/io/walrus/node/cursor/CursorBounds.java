@@ -41,6 +41,11 @@ public final class CursorBounds {
      * cannot be told, so that readers go on while the leader is away. Never fails.
      */
     CompletionStage<Optional<Reply.Err>> refusal(TopicMetadata topic, CursorPosition place) {
+        return checkOffset(topic, place).exceptionally(nobodyKnows -> Optional.empty());
+    }
+
+    private CompletionStage<Optional<Reply.Err>> checkOffset(
+            TopicMetadata topic, CursorPosition place) {
         Optional<SegmentMetadata> segment = topic.segment(place.segment());
         if (place.offset() == 0 || segment.isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
@@ -49,8 +54,17 @@ public final class CursorBounds {
                 segment.get().count().isPresent()
                         ? CompletableFuture.completedFuture(segment.get().count().getAsLong())
                         : endAtLeast(topic, place);
-        return end.thenApply(count -> refusal(topic, place, count))
-                .exceptionally(nobodyKnows -> Optional.empty());
+        return end.thenApply(count -> refusal(topic, place, count));
+    }
+
+    /** Like {@link #refusal}, but it also checks the segment, and fails if the end is unknown. */
+    public CompletionStage<Optional<Reply.Err>> strictRefusal(
+            TopicMetadata topic, CursorPosition place) {
+        if (place.segment() > topic.lastSegment().number()) {
+            return CompletableFuture.completedFuture(
+                    Optional.of(NamedCursors.noSuchPlace(topic, place.toString())));
+        }
+        return checkOffset(topic, place);
     }
 
     /** The end of an open segment, or an earlier end that is not before the place. */

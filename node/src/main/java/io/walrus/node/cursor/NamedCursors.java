@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.TopicMetadata;
@@ -91,6 +92,18 @@ public final class NamedCursors {
         move(topic, seek.name(), to, move, "SEEK", answer);
     }
 
+    /** Deletes a cursor. Deleting one that does not exist succeeds. */
+    public void delete(TopicMetadata topic, String name, Consumer<Reply> answer) {
+        metadata.propose(new OperationsCommand.DeleteCursor(topic.name(), topic.id(), name))
+                .thenAccept(
+                        outcome ->
+                                answer.accept(
+                                        outcome.isApplied()
+                                                ? Reply.ok()
+                                                : Refusals.ofNewFeature(
+                                                        outcome, "it is safe to repeat CURSDEL")));
+    }
+
     private void move(
             TopicMetadata topic,
             String cursor,
@@ -115,7 +128,7 @@ public final class NamedCursors {
                                                                                         verb)))));
     }
 
-    static Reply noSuchPlace(TopicMetadata topic, String place) {
+    static Reply.Err noSuchPlace(TopicMetadata topic, String place) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
                 "a cursor cannot be placed at %s because %s has no such place; STATE lists its segments"
@@ -143,7 +156,7 @@ public final class NamedCursors {
             if (refused.code() == RefusalCode.TOO_MANY_CURSORS) {
                 return new Reply.Err(
                         ErrorCode.BAD_REQUEST,
-                        "cannot create cursor %s of %s: there can be %s; reuse an existing cursor"
+                        "cannot create cursor %s of %s: there can be %s; reuse an existing cursor, or remove one with 'walrus cursor delete'"
                                 .formatted(cursor, topic.name(), refused.expected()));
             }
             if (refused.code() == RefusalCode.CURSOR_BEYOND) {

@@ -48,6 +48,17 @@ final class BuriedEntries {
         return dead.contains(place) || (place < unlistedBefore && !acknowledged.contains(place));
     }
 
+    /**
+     * Forgets the entries that will be delivered again, and returns how many were listed as dead.
+     */
+    int forgetFrom(long place) {
+        int before = dead.size();
+        dead.tailSet(place).clear();
+        acknowledged.tailSet(place).clear();
+        unlistedBefore = Math.min(unlistedBefore, place);
+        return before - dead.size();
+    }
+
     int acknowledgedCount() {
         return acknowledged.size();
     }

@@ -73,7 +73,9 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys, long[] 
         /** The group continues at this place, and has missed so many entries before it. */
         SKIP,
         /** So many more of their deliveries do not count towards the limit. */
-        EXEMPT
+        EXEMPT,
+        /** The group continues at this place, and has no pending entries. Needs feature level 8. */
+        MOVE
     }
 
     @Override

@@ -35,6 +35,7 @@ final class GroupCoordinator {
     private final DeadLetterWriter letters;
     private final TakeQueue takes;
     private final Redrive redrive;
+    private volatile Runnable whenMoved = () -> {};
 
     GroupCoordinator(
             GroupOfTopic group,
@@ -68,6 +69,11 @@ final class GroupCoordinator {
         return group;
     }
 
+    /** Sets the listener that wakes waiting workers after a move. */
+    void whenMoved(Runnable listener) {
+        whenMoved = listener;
+    }
+
     StoredState store() {
         return store;
     }
@@ -92,6 +98,11 @@ final class GroupCoordinator {
         if (command instanceof GroupCommand.OfSettings set) {
             return set(set).thenApply(stored -> Reply.ok());
         }
+        if (command instanceof GroupCommand.Move move) {
+            return takes.move(Math.max(beginning(), PackedPlace.of(move.segment(), move.offset())))
+                    .thenRun(() -> whenMoved.run())
+                    .thenApply(stored -> Reply.ok());
+        }
         return redrive.run()
                 .thenApply(
                         count -> new Reply.Json(new JsonObject().put("returned", count).encode()));
@@ -109,16 +120,19 @@ final class GroupCoordinator {
 
     private CompletionStage<Void> set(GroupCommand.OfSettings set) {
         GroupCommand.Set asked = set.settings();
-        long beginning =
-                group.topic()
-                        .knownIn(view.get())
-                        .map(known -> PackedPlace.of(known.beginning()))
-                        .orElse(0L);
+
         return store.set(
                 new GroupSettings(asked.maxDeliveries(), asked.deadLetters()),
                 PackedPlace.of(asked.segment(), asked.offset()),
-                beginning,
+                beginning(),
                 set instanceof GroupCommand.SetByKey);
+    }
+
+    private long beginning() {
+        return group.topic()
+                .knownIn(view.get())
+                .map(known -> PackedPlace.of(known.beginning()))
+                .orElse(0L);
     }
 
     /** Also for entries that timed out or became dead letters: the work is done. */

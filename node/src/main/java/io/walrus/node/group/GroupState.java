@@ -135,6 +135,7 @@ final class GroupState {
                 buriedEntries.revive(place);
                 pending.put(place, key, dueMillis, 0, false);
             }
+            case MOVE -> moveTo(place);
             case REDRIVEN -> redriven = place;
             case SKIP -> {
                 next = Math.max(next, place);
@@ -146,6 +147,14 @@ final class GroupState {
                 }
             }
         }
+    }
+
+    private void moveTo(long place) {
+        while (pending.size() > 0) {
+            remove(pending.first(), 0);
+        }
+        revived = Math.min(buried, revived + buriedEntries.forgetFrom(place));
+        next = place;
     }
 
     private boolean remove(long place, long nextMillis) {

@@ -99,6 +99,7 @@ final class GroupTerm {
                                 reportWork();
                             }
                         });
+        group.whenMoved(this::reportWork);
         coordinator.complete(group);
         ticker.request();
     }

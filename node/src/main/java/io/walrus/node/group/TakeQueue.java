@@ -67,6 +67,7 @@ final class TakeQueue {
     private final DeadLetterWriter letters;
     private final GroupClock clock;
     private final Deque<Waiting> queue = new ArrayDeque<>();
+    private final Deque<Runnable> moves = new ArrayDeque<>();
     private final SerialTask serving = new SerialTask(this::serveNext);
 
     TakeQueue(
@@ -95,6 +96,19 @@ final class TakeQueue {
         return waiting.answer();
     }
 
+    /** Moves the group between two requests, since a request reads from where the group was. */
+    CompletionStage<Void> move(long place) {
+        var turn = new CompletableFuture<Void>();
+        CompletionStage<Void> stored =
+                turn.thenCompose(
+                        now -> store.with(state -> store.change(GroupChange.Kind.MOVE, 0, place)));
+        synchronized (this) {
+            moves.add(() -> turn.complete(null));
+        }
+        serving.request();
+        return stored;
+    }
+
     private void serveAgain(Waiting waiting) {
         synchronized (this) {
             queue.addFirst(waiting);
@@ -103,10 +117,14 @@ final class TakeQueue {
     }
 
     private CompletionStage<?> serveNext() {
+        List<Runnable> due;
         Waiting next;
         synchronized (this) {
+            due = List.copyOf(moves);
+            moves.clear();
             next = queue.poll();
         }
+        due.forEach(Runnable::run);
         if (next == null) {
             return CompletableFuture.completedFuture(null);
         }

@@ -117,7 +117,12 @@ public final class PeerLinks {
 
     /** Asks a node for its METRICS; always completes. */
     public Future<Reply> metrics(NodeMetadata node) {
-        return pool.forRequests(node, "").send(new Command.Metrics()).otherwise(PeerLinks::failed);
+        return askNode(node, new Command.Metrics());
+    }
+
+    /** Sends a request that is not about a topic; always completes. */
+    public Future<Reply> askNode(NodeMetadata node, Command command) {
+        return pool.forRequests(node, "").send(command).otherwise(PeerLinks::failed);
     }
 
     /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */

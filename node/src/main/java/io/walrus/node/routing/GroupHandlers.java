@@ -2,18 +2,25 @@ package io.walrus.node.routing;
 
 import io.vertx.core.json.JsonArray;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -28,12 +35,15 @@ final class GroupHandlers {
     private final TopicLookup lookup;
     private final TopicChanges changes;
     private final Groups groups;
+    private final CursorBounds bounds;
 
     GroupHandlers(
             RequestForwarder forwarder,
             MetadataService metadata,
             TopicChanges changes,
-            Groups groups) {
+            Groups groups,
+            CursorBounds bounds) {
+        this.bounds = bounds;
         this.forwarder = forwarder;
         this.metadata = metadata;
         this.lookup = new TopicLookup(metadata);
@@ -80,6 +90,66 @@ final class GroupHandlers {
                                 request,
                                 groups.answer(own, topic, command, () -> !request.isAbandoned()),
                                 reply -> reply));
+    }
+
+    /** Checks the place, and that every member will be able to read the stored move. */
+    void move(TopicMetadata topic, GroupCommand.Move move, RoutedRequest request) {
+        var place = new CursorPosition(move.segment(), move.offset());
+        whenKnown(
+                topic,
+                move,
+                request,
+                own -> moveIfAllowed(topic, place, move, request),
+                () -> {
+                    if (InheritedGroups.includes(metadata.view(), topic, move.group())) {
+                        moveIfAllowed(topic, place, move, request);
+                    } else {
+                        request.answer().accept(noGroup(move));
+                    }
+                });
+    }
+
+    private void moveIfAllowed(
+            TopicMetadata topic,
+            CursorPosition place,
+            GroupCommand.Move move,
+            RoutedRequest request) {
+        metadata.catchUp()
+                .thenCompose(
+                        isUpToDate ->
+                                isUpToDate
+                                        ? bounds.strictRefusal(
+                                                StoredTopic.of(topic)
+                                                        .knownIn(metadata.view())
+                                                        .orElse(topic),
+                                                place)
+                                        : CompletableFuture.completedStage(
+                                                Optional.of(Refusals.unreachable())))
+                .thenCompose(
+                        refusal ->
+                                refusal.isPresent()
+                                        ? CompletableFuture.completedStage(refusal)
+                                        : allowMoves())
+                .exceptionally(failure -> Optional.of(Refusals.of(failure)))
+                .thenAccept(
+                        refusal ->
+                                refusal.ifPresentOrElse(
+                                        error -> forwarder.answer(request, error),
+                                        () -> ask(topic, move, request)));
+    }
+
+    private CompletionStage<Optional<Reply.Err>> allowMoves() {
+        if (metadata.view().featureLevel() >= FeatureLevel.OPERATIONS) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.OPERATIONS))
+                .thenApply(
+                        outcome ->
+                                outcome.isApplied()
+                                        ? Optional.empty()
+                                        : Optional.of(
+                                                Refusals.ofNewFeature(
+                                                        outcome, "the group was not moved")));
     }
 
     /** Creates the group's own topic first. */

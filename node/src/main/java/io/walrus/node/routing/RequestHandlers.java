@@ -119,6 +119,10 @@ final class RequestHandlers {
         on(Command.Commit.class, (topic, it, request) -> named.commit(topic, it, to(request)));
         on(Command.Seek.class, (topic, it, request) -> named.seek(topic, it, to(request)));
 
+        on(
+                RecordCommand.DeleteCursor.class,
+                (topic, it, request) -> named.delete(topic, it.name(), to(request)));
+
         var topics = new TopicHandlers(forwarder, metadata, store, rollover, changes, clockNanos);
         on(RecordCommand.Partitions.class, (topic, it, request) -> setPartitions(it, request));
         on(Command.Roll.class, topics::roll);
@@ -133,7 +137,7 @@ final class RequestHandlers {
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
         on(Command.Sizes.class, (topic, it, request) -> sizes.answer(topic, plain(request)));
-        var workers = new GroupHandlers(forwarder, metadata, changes, groups);
+        var workers = new GroupHandlers(forwarder, metadata, changes, groups, bounds);
         this.longTakes =
                 new LongTakes(
                         (take, request, answer) ->
@@ -154,6 +158,7 @@ final class RequestHandlers {
         on(GroupCommand.Extend.class, workers::ask);
         on(GroupCommand.State.class, workers::ask);
         on(GroupCommand.Redrive.class, workers::ask);
+        on(GroupCommand.Move.class, workers::move);
         on(GroupCommand.Set.class, workers::set);
         on(GroupCommand.SetByKey.class, workers::set);
         on(GroupCommand.Delete.class, workers::delete);

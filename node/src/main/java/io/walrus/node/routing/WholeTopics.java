@@ -64,7 +64,8 @@ final class WholeTopics {
             new AnyPartitionWait(isConnected, answer).start(wait, partitions, router);
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
-        } else if (command instanceof Command.Roll) {
+        } else if (command instanceof Command.Roll
+                || command instanceof RecordCommand.DeleteCursor) {
             askAll(command, partitions, replies -> Reply.ok(), answer);
         } else if (command instanceof Command.Excess) {
             askAll(command, partitions, WholeTopics::totalExcess, answer);
