@@ -25,6 +25,8 @@ import java.util.Map;
  * @param colour whether help may be coloured
  * @param argumentCharset the charset with which the process decoded its arguments
  * @param historyFile the file in which the prompt saves its history
+ * @param defaultAddress the servers that a command without {@code --addr} connects to, or empty for
+ *     127.0.0.1:8080
  */
 public record CliStreams(
         InputStream in,
@@ -35,13 +37,38 @@ public record CliStreams(
         boolean errIsTerminal,
         boolean colour,
         Charset argumentCharset,
-        Path historyFile) {
+        Path historyFile,
+        String defaultAddress) {
 
     private static final int OUT_BYTES = 64 << 10;
 
+    /** Creates streams without a default address. */
+    public CliStreams(
+            InputStream in,
+            OutputStream out,
+            PrintStream err,
+            boolean inIsTerminal,
+            boolean outShowsBlocks,
+            boolean errIsTerminal,
+            boolean colour,
+            Charset argumentCharset,
+            Path historyFile) {
+        this(
+                in,
+                out,
+                err,
+                inIsTerminal,
+                outShowsBlocks,
+                errIsTerminal,
+                colour,
+                argumentCharset,
+                historyFile,
+                "");
+    }
+
     /**
-     * Returns the streams of this process. Setting {@code NO_COLOR} turns colours off, and the
-     * history is saved in {@code ~/.walrus_history}.
+     * Returns the streams of this process. Setting {@code NO_COLOR} turns colours off, {@code
+     * WALRUS_ADDR} is the default address, and the history is saved in {@code ~/.walrus_history}.
      */
     public static CliStreams ofProcess(Map<String, String> environment) {
         boolean outIsTerminal = TerminalCheck.isTerminal(1);
@@ -57,7 +84,8 @@ public record CliStreams(
                 errIsTerminal,
                 outIsTerminal && errIsTerminal && !isColourRefused,
                 charsetOfArguments(),
-                Path.of(System.getProperty("user.home"), ".walrus_history"));
+                Path.of(System.getProperty("user.home"), ".walrus_history"),
+                environment.getOrDefault("WALRUS_ADDR", "").strip());
     }
 
     private static Charset charsetOfArguments() {

@@ -69,7 +69,7 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     /** The options of a client for the server that was named, here or before the command. */
     WalrusClientOptions clientOptions(CommandLine command, ServerOptions options) {
         try {
-            return options.clientOptions(server);
+            return options.clientOptions(server, streams.defaultAddress());
         } catch (IllegalArgumentException wrongAddress) {
             throw new CommandLine.ParameterException(
                     command, "--addr: " + wrongAddress.getMessage());

@@ -56,7 +56,8 @@ public final class WalrusCommandLine {
      * @return the exit code, or empty if nothing was done and the caller must use {@link #run}
      */
     public static OptionalInt runPlain(CliStreams streams, String[] arguments) {
-        FastPathRequest request = FastPathRequest.of(arguments, streams.argumentCharset());
+        FastPathRequest request =
+                FastPathRequest.of(arguments, streams.argumentCharset(), streams.defaultAddress());
         return request == null
                 ? OptionalInt.empty()
                 : new FastPathCall(request, new EntryWriter(streams), System::nanoTime).run();
