@@ -114,7 +114,9 @@ import java.util.Map;
  * @param rebalanceRate the maximum number of bytes per second that this node copies to rebalance
  *     segments; 0 turns rebalancing off
  * @param raftTls whether Raft traffic uses TLS with the client port's certificate: {@code off},
- *     {@code optional} or {@code required}
+ *     {@code optional} (wherever both nodes have one) or {@code required}
+ * @param bootstrap whether node 1 creates the cluster if every node in {@code join} reports that it
+ *     has an empty data directory; it has no effect on other nodes
  */
 public record NodeOptions(
         int nodeId,
@@ -163,7 +165,8 @@ public record NodeOptions(
         int kafkaPartitions,
         String zone,
         long rebalanceRate,
-        String raftTls) {
+        String raftTls,
+        boolean bootstrap) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -188,7 +191,7 @@ public record NodeOptions(
         httpHost = OptionRules.hostOf("HTTP host", httpHost);
         NODE_ID.check(nodeId);
         CLIENT_PORT.check(clientPort);
-        OptionRules.checkJoin(clientPort, join);
+        OptionRules.checkJoin(clientPort, join, bootstrap);
         HTTP_PORT.check(httpPort);
         RAFT_PORT.check(raftPort);
         SEGMENT_ENTRIES_MAX.check(segmentEntriesMax);
@@ -304,7 +307,8 @@ public record NodeOptions(
                 (int) KAFKA_PARTITIONS.byDefault(),
                 "",
                 (long) REBALANCE_RATE.byDefault(),
-                (String) RAFT_TLS.byDefault());
+                (String) RAFT_TLS.byDefault(),
+                false);
     }
 
     /** Creates options in which everything after {@code tokensFile} has its default value. */
@@ -529,5 +533,6 @@ public record NodeOptions(
         public String zone;
         public long rebalanceRate;
         public String raftTls;
+        public boolean bootstrap;
     }
 }

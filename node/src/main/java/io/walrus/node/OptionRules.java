@@ -41,7 +41,11 @@ final class OptionRules {
         }
     }
 
-    static void checkJoin(int clientPort, List<String> join) {
+    static void checkJoin(int clientPort, List<String> join, boolean bootstrap) {
+        if (bootstrap && join.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--bootstrap requires --join with the Raft addresses of all nodes");
+        }
         if (clientPort == NO_PORT && !join.isEmpty()) {
             throw new IllegalArgumentException(
                     "a node that joins a cluster must have a client port, because other nodes"
@@ -75,10 +79,9 @@ final class OptionRules {
             throw new IllegalArgumentException(
                     "Raft TLS: expected off, optional or required, got '" + raftTls + "'");
         }
-        if (!raftTls.equals("off") && tlsCert.isEmpty()) {
+        if (raftTls.equals("required") && tlsCert.isEmpty()) {
             throw new IllegalArgumentException(
-                    "--raft-tls %s requires a certificate and its key; set --tls-cert and --tls-key"
-                            .formatted(raftTls));
+                    "--raft-tls required needs a certificate and its key; set --tls-cert and --tls-key");
         }
     }
 

@@ -7,6 +7,7 @@ import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
+import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -15,7 +16,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -31,7 +34,8 @@ import picocli.CommandLine.Option;
         name = "dev",
         description = {
             "Run a three-node development cluster in one process, with an interactive prompt.",
-            "Accepts the same WALRUS_ environment variables as 'walrus node'."
+            "Accepts the same WALRUS_ environment variables as 'walrus node', except for those that"
+                    + " set addresses, membership, TLS or tokens."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
@@ -40,6 +44,25 @@ final class DevCommand implements Callable<Integer> {
     private static final int NODES = 3;
     private static final long START_SECONDS_MAX = 90;
     private static final long STOP_SECONDS_MAX = 20;
+
+    /** Options that describe one real node, or that would lock the prompt out of the cluster. */
+    private static final Set<NodeOption> IGNORED =
+            EnumSet.of(
+                    NodeOption.INSTANCE_KEY,
+                    NodeOption.CLIENT_HOST,
+                    NodeOption.HTTP_HOST,
+                    NodeOption.KAFKA_HOST,
+                    NodeOption.RAFT_HOST,
+                    NodeOption.CLIENT_ADVERTISE,
+                    NodeOption.KAFKA_ADVERTISE,
+                    NodeOption.RAFT_ADVERTISE_HOST,
+                    NodeOption.BOOTSTRAP,
+                    NodeOption.TLS_CERT,
+                    NodeOption.TLS_KEY,
+                    NodeOption.TLS_CA,
+                    NodeOption.HTTP_TLS,
+                    NodeOption.RAFT_TLS,
+                    NodeOption.TOKENS_FILE);
 
     @Option(
             names = "--data-dir",
@@ -122,7 +145,7 @@ final class DevCommand implements Callable<Integer> {
     }
 
     private LocalCluster cluster(Vertx vertx, Path dir) throws IOException {
-        var fromEnvironment = OptionValues.ofEnvironment(environment);
+        var fromEnvironment = OptionValues.ofEnvironment(environment).without(IGNORED);
         var nextHttpPort = new AtomicInteger(httpPort);
         return LocalCluster.create(
                 vertx,
@@ -131,7 +154,7 @@ final class DevCommand implements Callable<Integer> {
                 port,
                 draft -> {
                     fromEnvironment.applyTo(draft);
-                    draft.instanceKey = "";
+
                     draft.kafkaPort = kafkaPort;
                     draft.httpPort = httpPort == 0 ? 0 : nextHttpPort.getAndIncrement();
                 });

@@ -11,6 +11,7 @@ import io.walrus.node.WalrusNode;
 import io.walrus.node.logging.LoggingBackend;
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
+import io.walrus.node.options.OptionVariables;
 import io.walrus.node.options.OptionsText;
 import io.walrus.text.TextFile;
 import io.walrus.text.TimeSpan;
@@ -19,6 +20,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -40,6 +42,9 @@ import picocli.CommandLine.Spec;
         description =
                 "Run a node until Ctrl-C or SIGTERM. The subcommands manage cluster membership and"
                         + " recovery.",
+        footer =
+                "%nEvery option also has an environment variable, which is named after its key in --print-config:"
+                        + " WALRUS_NODE_ID sets nodeId.",
         sortOptions = false,
         mixinStandardHelpOptions = true,
         modelTransformer = OptionFlags.class)
@@ -50,6 +55,15 @@ class NodeCommand implements Callable<Integer> {
     private static final int NO_MEMBER = 4;
     private static final String WARM_UP = "30s";
     private static final String BUSY_POLL = "250us";
+
+    /** The variables that this command and the client commands read besides the node options. */
+    private static final List<String> OTHER_VARIABLES =
+            List.of(
+                    "WALRUS_CONFIG",
+                    "WALRUS_LOG_FILE",
+                    "WALRUS_WARM_UP",
+                    "WALRUS_BUSY_POLL",
+                    "WALRUS_ADDR");
 
     @Option(
             names = "--config",
@@ -124,13 +138,16 @@ class NodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        OptionVariables.warnings(environment, OTHER_VARIABLES)
+                .forEach(line -> err.println("walrus node: " + line));
         try {
             if (printConfig) {
                 out.println(options().toJson());
                 return 0;
             }
-            if (logFile != null) {
-                LoggingBackend.toFile(logFile);
+            Path log = path(logFile, "WALRUS_LOG_FILE");
+            if (log != null) {
+                LoggingBackend.toFile(log);
             }
             return run();
         } catch (IllegalArgumentException | IOException badOption) {
@@ -147,16 +164,23 @@ class NodeCommand implements Callable<Integer> {
     /** The options with the configuration file and the flags of a subcommand, which win. */
     NodeOptions optionsWith(@Nullable Path otherConfig, OptionValues otherFlags)
             throws IOException {
-        Path file = otherConfig != null ? otherConfig : config;
-        var fromFile = new OptionsText("" + file, file == null ? "{}" : readConfig(file));
+        Path given = otherConfig != null ? otherConfig : config;
+        Path file = path(given, "WALRUS_CONFIG");
+        String source = given != null ? "--config" : "WALRUS_CONFIG";
+        var fromFile = new OptionsText("" + file, file == null ? "{}" : readConfig(source, file));
         return fromFile.with(
                 OptionValues.ofEnvironment(environment).replacedBy(flags()).replacedBy(otherFlags),
                 NodeOptions.DEFAULTS::with);
     }
 
-    private static String readConfig(Path config) throws IOException {
+    private @Nullable Path path(@Nullable Path given, String variable) {
+        String text = environment.getOrDefault(variable, "");
+        return given != null || text.isBlank() ? given : Path.of(text);
+    }
+
+    private static String readConfig(String source, Path config) throws IOException {
         if (!Files.isReadable(config)) {
-            throw new IOException("--config: cannot read " + config);
+            throw new IOException(source + ": cannot read " + config);
         }
         return TextFile.read(config);
     }

@@ -7,9 +7,10 @@ import java.util.Locale;
  * The options of a node, one row for each. The configuration file, the flags with their help, the
  * environment variables, the messages and the table in the documentation are derived from it.
  *
- * <p>To add an option, write its row here, and add a component to {@code NodeOptions} and a field
- * to its {@code Draft}. If the row has a range, call {@link #check} in the constructor. Keep the
- * constructor without the new component for existing programs, and let it pass the default.
+ * <p>To add an option, write its row here, named like its key, because the name becomes the
+ * environment variable, and add a component to {@code NodeOptions} and a field to its {@code
+ * Draft}. If the row has a range, call {@link #check} in the constructor. Keep the constructor
+ * without the new component for existing programs, and let it pass the default.
  */
 public enum NodeOption {
     NODE_ID(
@@ -22,15 +23,13 @@ public enum NodeOption {
                             Kind.PATH,
                             "./data",
                             "Directory in which the node stores all of its files")
-                    .flag("DIR", "--data-dir")
-                    .variable("WALRUS_DATA_DIR")),
+                    .flag("DIR", "--data-dir")),
     INSTANCE_KEY(
             row(
-                            "instanceKey",
-                            Kind.TEXT,
-                            "",
-                            "Subdirectory to use when several nodes share one data directory")
-                    .variable("WALRUS_INSTANCE_KEY")),
+                    "instanceKey",
+                    Kind.TEXT,
+                    "",
+                    "Subdirectory to use when several nodes share one data directory")),
     CLIENT_PORT(
             row("clientPort", Kind.PORT, 8080, "Port to listen on for clients; 0 picks a free port")
                     .portOrNone("client port")
@@ -135,9 +134,9 @@ public enum NodeOption {
             row(
                             "raftTls",
                             Kind.TEXT,
-                            "off",
-                            "TLS for Raft traffic, using the client port's certificate: off, optional (while a"
-                                    + " cluster switches over) or required")
+                            "optional",
+                            "TLS for Raft traffic, using the client port's certificate: off, optional"
+                                    + " (wherever both nodes have a certificate) or required")
                     .flag("MODE", "--raft-tls")),
     CLIENT_ADVERTISE(
             row(
@@ -156,14 +155,22 @@ public enum NodeOption {
                                     + " option, a node with an empty data directory creates a new"
                                     + " cluster")
                     .flag("HOST:RAFTPORT", "--join", "--initial-peer")),
+    BOOTSTRAP(
+            row(
+                            "bootstrap",
+                            Kind.SWITCH,
+                            false,
+                            "Let node 1 create the cluster if every node in the join list reports"
+                                    + " an empty data directory, so that all nodes can share one"
+                                    + " configuration")
+                    .flag("", "--bootstrap")),
     CLUSTER_SECRET(
             row(
-                            "clusterSecret",
-                            Kind.TEXT,
-                            "",
-                            "Secret shared by all nodes of the cluster; required if tokens are"
-                                    + " used or the Raft host is not a loopback address")
-                    .variable("WALRUS_CLUSTER_SECRET")),
+                    "clusterSecret",
+                    Kind.TEXT,
+                    "",
+                    "Secret shared by all nodes of the cluster; required if tokens are"
+                            + " used or the Raft host is not a loopback address")),
     ALLOW_INSECURE(
             row(
                     "allowInsecure",
@@ -267,7 +274,7 @@ public enum NodeOption {
                             1_000_000L,
                             "Number of entries at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 entry or more")
-                    .variable("WALRUS_MAX_SEGMENT_ENTRIES")),
+                    .alias("WALRUS_MAX_SEGMENT_ENTRIES")),
     SEGMENT_BYTES_MAX(
             row(
                             "segmentBytesMax",
@@ -275,7 +282,7 @@ public enum NodeOption {
                             1L << 30,
                             "Total payload size at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 byte or more")
-                    .variable("WALRUS_MAX_SEGMENT_BYTES")),
+                    .alias("WALRUS_MAX_SEGMENT_BYTES")),
     MONITOR_MILLIS(
             row(
                             "monitorMillis",
@@ -283,7 +290,7 @@ public enum NodeOption {
                             10_000L,
                             "Interval between checks for segments to roll over or remove")
                     .range("monitor interval", 10, Long.MAX_VALUE, "10 ms or more")
-                    .variable("WALRUS_MONITOR_CHECK_MS")),
+                    .alias("WALRUS_MONITOR_CHECK_MS")),
     RPC_TIMEOUT_MILLIS(
             row(
                             "rpcTimeoutMillis",
@@ -292,7 +299,7 @@ public enum NodeOption {
                             "Maximum time that a request waits for a leader or for a metadata"
                                     + " change to commit")
                     .range("RPC timeout", 1, Long.MAX_VALUE, "1 ms or more")
-                    .variable("WALRUS_RPC_TIMEOUT_MS")),
+                    .alias("WALRUS_RPC_TIMEOUT_MS")),
     FRAME_BYTES_MAX(
             row(
                     "frameBytesMax",
@@ -423,14 +430,20 @@ public enum NodeOption {
         return row.valueLabel;
     }
 
-    /** The environment variable that sets it; empty if there is none. */
-    public String variable() {
-        return row.variable;
+    /** The environment variables that set it. The first one that has a value wins. */
+    public List<String> variables() {
+        String derived = "WALRUS_" + name();
+        return row.alias.isEmpty() ? List.of(derived) : List.of(row.alias, derived);
     }
 
     /** The least value; {@link Long#MIN_VALUE} if the row has no range. */
     public long min() {
         return row.min;
+    }
+
+    /** The greatest value; {@link Long#MAX_VALUE} if the row has no range. */
+    public long max() {
+        return row.max;
     }
 
     /**
@@ -463,7 +476,7 @@ public enum NodeOption {
         private String range = "";
         private List<String> flags = List.of();
         private String valueLabel = "";
-        private String variable = "";
+        private String alias = "";
 
         Row(String key, Kind kind, Object byDefault, String text) {
             this.key = key;
@@ -500,8 +513,9 @@ public enum NodeOption {
             return this;
         }
 
-        Row variable(String name) {
-            variable = name;
+        /** An environment variable from an earlier release, which keeps working. */
+        Row alias(String name) {
+            alias = name;
             return this;
         }
     }

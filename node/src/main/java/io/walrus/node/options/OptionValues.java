@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** Values for some of a node's options; what is not there keeps its value. */
 public final class OptionValues {
@@ -36,32 +37,10 @@ public final class OptionValues {
     /**
      * The options that environment variables set; a blank variable counts as absent.
      *
-     * @throws IllegalArgumentException if a number is unreadable or too small
+     * @throws IllegalArgumentException if a value is malformed or out of range
      */
     public static OptionValues ofEnvironment(Map<String, String> environment) {
-        var found = new EnumMap<NodeOption, Object>(NodeOption.class);
-        for (NodeOption option : NodeOption.values()) {
-            String text = environment.getOrDefault(option.variable(), "");
-            if (!option.variable().isEmpty() && !text.isBlank()) {
-                boolean isNumber = option.byDefault() instanceof Number;
-                found.put(option, isNumber ? number(option, text) : text);
-            }
-        }
-        return new OptionValues(found);
-    }
-
-    private static long number(NodeOption option, String text) {
-        try {
-            long number = Long.parseLong(text.trim());
-            if (number >= option.min()) {
-                return number;
-            }
-        } catch (NumberFormatException notANumber) {
-            // refused below, together with numbers that are too small
-        }
-        throw new IllegalArgumentException(
-                "environment variable %s must be a number that is at least %d, got '%s'"
-                        .formatted(option.variable(), option.min(), text));
+        return of(OptionVariables.read(environment));
     }
 
     /** These values, replaced by the others where both have one. */
@@ -69,6 +48,13 @@ public final class OptionValues {
         OptionValues merged = of(values);
         merged.values.putAll(others.values);
         return merged;
+    }
+
+    /** These values, except for those of the given options. */
+    public OptionValues without(Set<NodeOption> options) {
+        OptionValues rest = of(values);
+        rest.values.keySet().removeAll(options);
+        return rest;
     }
 
     public Map<NodeOption, Object> values() {

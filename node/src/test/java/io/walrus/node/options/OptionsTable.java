@@ -24,7 +24,7 @@ final class OptionsTable {
                 .formatted(
                         code(option.key()),
                         option.flags().stream().map(OptionsTable::code).collect(joining(", ")),
-                        code(option.variable()),
+                        option.variables().stream().map(OptionsTable::code).collect(joining(", ")),
                         isText ? code(option.shownDefault()) : option.shownDefault(),
                         option.text().replace("<", "&lt;"))
                 .replace("|  |", "| |")
