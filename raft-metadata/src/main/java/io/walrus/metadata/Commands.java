@@ -86,6 +86,9 @@ final class Commands {
         if (command instanceof ChangeReplica change) {
             return SegmentCommands.changeReplica(state, change);
         }
+        if (command instanceof OperationsCommand.DropReplica drop) {
+            return SegmentCommands.dropReplica(state, drop);
+        }
         if (command instanceof MetadataCommand.RestoreSegment restore) {
             return SegmentCommands.restore(state, restore);
         }

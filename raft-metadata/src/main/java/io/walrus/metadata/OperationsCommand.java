@@ -1,5 +1,6 @@
 package io.walrus.metadata;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -19,6 +20,25 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
         public SetNodeTraits {
             Objects.requireNonNull(storeId, "storeId");
             Objects.requireNonNull(traits, "traits");
+        }
+    }
+
+    /**
+     * Removes a replica of a sealed segment. The command is refused unless all of the {@code kept}
+     * replicas still hold the segment, and they are at least as many as the topic requires.
+     * Concurrent drops therefore never take a segment below its target.
+     */
+    record DropReplica(SegmentId segment, long topicId, Replica replica, List<Replica> kept)
+            implements OperationsCommand {
+        public DropReplica {
+            Objects.requireNonNull(segment, "segment");
+            Objects.requireNonNull(replica, "replica");
+            kept = List.copyOf(kept);
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(segment.topic());
         }
     }
 

@@ -373,6 +373,32 @@ final class SegmentCommands {
         return changeReplica(state, command, false);
     }
 
+    static Transition dropReplica(ClusterMetadata state, OperationsCommand.DropReplica command) {
+        Replica dropped = command.replica();
+        TopicMetadata topic = state.topics().get(command.segment().topic());
+        SegmentMetadata segment = state.segment(command.segment()).orElse(null);
+        if (segment == null || topic.id() != command.topicId()) {
+            return missing(state, command.segment(), topic);
+        }
+        List<Replica> others =
+                segment.copies().stream()
+                        .filter(held -> held.isIn(state) && held.node() != dropped.node())
+                        .toList();
+        int wanted = state.replicasOf(topic);
+        boolean isSafe =
+                others.containsAll(command.kept())
+                        && new HashSet<>(command.kept()).size() >= wanted;
+        if (segment.isAt(dropped.node(), dropped.storeId()) && !isSafe) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.INVALID_REPLICAS,
+                    "at least " + wanted + " other replicas, including " + command.kept(),
+                    others);
+        }
+        return changeReplica(
+                state, new ChangeReplica(command.segment(), command.topicId(), dropped, false));
+    }
+
     private static Transition changeReplica(
             ClusterMetadata state, ChangeReplica command, boolean mayBeOnlyCopy) {
         TopicMetadata topic = state.topics().get(command.segment().topic());

@@ -71,7 +71,8 @@ final class TypeNames {
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
-        @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier")
+        @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
+        @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
     })
     interface OfCommands {}
 
