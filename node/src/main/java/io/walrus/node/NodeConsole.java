@@ -13,8 +13,10 @@ import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.EventLog;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.KafkaGroupLags;
+import io.walrus.node.observe.MetricsFanOut;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
+import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.ReplicaReports;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.StorageObserver;
@@ -32,7 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Wires what can be seen of a node over HTTP; without an HTTP port nothing is counted. */
+/** Connects a node's status and metrics to its HTTP port. */
 final class NodeConsole {
 
     /** Deploys a verticle so that the node takes it down when it stops. */
@@ -47,6 +49,7 @@ final class NodeConsole {
     private final RunningNodeStatus status;
     private final EventLog events = new EventLog(System::currentTimeMillis);
     private final NodeMetrics metrics;
+    private final MetricsFanOut fanOut = new MetricsFanOut();
     private volatile ConsoleVerticle server;
     private volatile int port = NodeOptions.NO_PORT;
 
@@ -56,6 +59,9 @@ final class NodeConsole {
         this.clockNanos = clockNanos;
         this.status = new RunningNodeStatus(options, wiring, clockNanos);
         this.metrics = isWanted() ? createMetrics() : null;
+        if (isWanted()) {
+            fanOut.add(metrics);
+        }
     }
 
     private boolean isWanted() {
@@ -63,7 +69,19 @@ final class NodeConsole {
     }
 
     StorageObserver storageObserver() {
-        return isWanted() ? metrics : StorageObserver.NONE;
+        return fanOut;
+    }
+
+    MetricsFanOut fanOut() {
+        return fanOut;
+    }
+
+    NodeStatus status() {
+        return status;
+    }
+
+    KafkaGroupLags kafkaLags() {
+        return new KafkaGroupLags(this::committedOffsets, this::ask);
     }
 
     /** For STATE and METRICS, which are there without a console too. */
@@ -93,10 +111,8 @@ final class NodeConsole {
 
     /** Takes the time of a rollover, successful or not. */
     <T> void timed(CompletionStage<T> rollover) {
-        if (isWanted()) {
-            long startedNanos = clockNanos.getAsLong();
-            rollover.thenRun(() -> metrics.rolledOver(clockNanos.getAsLong() - startedNanos));
-        }
+        long startedNanos = clockNanos.getAsLong();
+        rollover.thenRun(() -> fanOut.rolledOver(clockNanos.getAsLong() - startedNanos));
     }
 
     /**
@@ -114,11 +130,7 @@ final class NodeConsole {
                         options.console(),
                         options.httpTls() ? tls : null,
                         new HttpReports(
-                                status,
-                                metrics,
-                                events,
-                                new KafkaGroupLags(this::committedOffsets, this::ask),
-                                System::currentTimeMillis),
+                                status, metrics, events, kafkaLags(), System::currentTimeMillis),
                         this::read,
                         token -> wiring.access().maySeeAll(token),
                         status.httpConnections(),
