@@ -1,5 +1,6 @@
 package io.walrus.node.command;
 
+import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.observe.WalrusVersion;
@@ -15,7 +16,8 @@ public final class StartMessage {
 
     public static String of(WalrusNode node, Duration took) {
         NodeOptions options = node.options();
-        int members = node.raftStatus().voters().size();
+        RaftStatus raft = node.raftStatus();
+        int members = raft.voters().size() + raft.learners().size();
         return """
         walrus %s: node %d is ready after %.1f s (%s)
           clients  %s

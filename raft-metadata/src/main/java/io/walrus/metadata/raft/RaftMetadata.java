@@ -69,8 +69,8 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Completes when this node is a voting member, is registered with its current addresses and
-     * boot, and has seen a leader. Joining is retried until then. The stage fails if the member
+     * Completes when this node is a voter or a learner, is registered with its current addresses
+     * and boot, and has seen a leader. Joining is retried until then. The stage fails if the member
      * stops first, with {@link NodeRemovedException} if the node was removed from its cluster and
      * has no address to join, and with {@link OutdatedDirectoryException} if its directory is an
      * old copy.
@@ -207,7 +207,7 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
-     * Removes a node from the voters and from the state, and abandons any entries that only it
+     * Removes a node from the Raft group and from the state, and abandons any entries that only it
      * holds. The request is refused for the last voter, and while the node leads an unsealed
      * segment. It can be made on any node.
      *

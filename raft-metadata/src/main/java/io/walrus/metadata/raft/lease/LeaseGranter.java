@@ -82,6 +82,7 @@ public final class LeaseGranter {
     private List<Waiting> waiting = new ArrayList<>();
     private Future<?> gathering = CompletableFuture.completedFuture(null);
     private long servedTerm = -1;
+    private long servedSinceNanos;
     private long confirmation;
     private boolean confirming;
     private boolean isRaisingLevel;
@@ -316,6 +317,16 @@ public final class LeaseGranter {
         return lastIndexByNode.getOrDefault(nodeId, -1L);
     }
 
+    /** Returns the time since the node's last heartbeat to this leader, or since the election. */
+    public long silenceNanos(int nodeId) {
+        return clock.getAsLong() - heardNanos.getOrDefault(nodeId, servedSinceNanos);
+    }
+
+    /** Returns whether the node has sent this leader a heartbeat within the last few periods. */
+    public boolean isResponsive(int nodeId) {
+        return heardNanos.containsKey(nodeId) && silenceNanos(nodeId) <= pauseNanos;
+    }
+
     /** Whether this node leads, and its state shows all that was agreed on before. */
     public boolean leads() {
         long term = stateMachine.leaderTerm();
@@ -326,6 +337,7 @@ public final class LeaseGranter {
             // A new leader knows of no lease: all may hold one, counted from now, until it hears
             // that the last one was granted earlier.
             servedTerm = term;
+            servedSinceNanos = clock.getAsLong();
             graceTicks = GRACE_TICKS;
             takeovers.beginTerm(clock.getAsLong());
             earlier.begin(term, raftNode.beginTerm(term), leases::earlierLeadersEnded);

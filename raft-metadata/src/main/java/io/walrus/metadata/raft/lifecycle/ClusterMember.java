@@ -15,6 +15,7 @@ import io.walrus.metadata.raft.membership.MemberAdmission;
 import io.walrus.metadata.raft.membership.MemberRemoval;
 import io.walrus.metadata.raft.membership.MemberRequests;
 import io.walrus.metadata.raft.membership.RemovalCheck;
+import io.walrus.metadata.raft.membership.Voters;
 import io.walrus.metadata.raft.replication.BootWitness;
 import io.walrus.metadata.raft.replication.CatchUps;
 import io.walrus.metadata.raft.replication.FeatureGate;
@@ -72,6 +73,7 @@ public final class ClusterMember {
     private final LeaderContacts contacts;
     private final EarlierLeaders earlierLeaders;
     private final LeaseGranter leader;
+    private final Voters voters;
     private final MemberRemoval removal;
     private final MetadataCodec codec = new MetadataCodec();
     private final PendingRequests pending;
@@ -165,6 +167,7 @@ public final class ClusterMember {
                 new Heartbeats(
                         identity, options, raftNode, lease, leader, published, hashes, port,
                         executor, onFailure);
+        this.voters = new Voters(raftNode, leader, members, published, executor, proposer::propose);
         MemberAdmission admission =
                 new MemberAdmission(
                         new MetadataCommand.FoundCluster(
@@ -173,6 +176,7 @@ public final class ClusterMember {
                                 options.ackQuorum()),
                         raftNode,
                         leader,
+                        voters,
                         features,
                         members,
                         witness,
@@ -180,7 +184,8 @@ public final class ClusterMember {
                         published,
                         executor,
                         proposer::propose);
-        this.removal = new MemberRemoval(raftNode, leader, published, executor, proposer::propose);
+        this.removal =
+                new MemberRemoval(raftNode, leader, voters, published, executor, proposer::propose);
         this.drainRequest = new DrainRequest(identity, published, executor, proposer::propose);
         this.removalCheck =
                 new RemovalCheck(
@@ -228,6 +233,7 @@ public final class ClusterMember {
     void tick() {
         leader.tick(options.heartbeatMillis());
         heartbeats.send();
+        voters.tick();
         drainRequest.tick();
         snapshotIfDue();
         stepDownIfDiskIsFull();
@@ -304,8 +310,16 @@ public final class ClusterMember {
     /** The others go on without it: a leader that cannot write would keep all of them waiting. */
     private void stepDownIfDiskIsFull() {
         if (raftNode.waitsForRoom() && raftNode.isLeader()) {
+            List<String> voterNames = raftNode.voters();
             leader.live().stream()
                     .filter(id -> id != identity.nodeId())
+                    .filter(
+                            id ->
+                                    published
+                                            .view()
+                                            .node(id)
+                                            .filter(node -> voterNames.contains(node.raftName()))
+                                            .isPresent())
                     .findFirst()
                     .flatMap(removal::transfer)
                     .ifPresent(

@@ -24,7 +24,7 @@ public final class JoinLoop {
     private static final long THERE_MILLIS = 50;
     private static final int TOLD_EVERY = 100;
     private static final String WAY_OUT =
-            ". A majority of the nodes must be running: start the others. If a majority is lost"
+            ". A majority of the voters must be running: start the others. If a majority is lost"
                     + " permanently, stop all nodes and run 'walrus node recover' on a surviving one";
 
     private final RaftNode raftNode;

@@ -33,20 +33,16 @@ import java.util.function.Supplier;
 public final class MemberAdmission {
     private static final System.Logger LOG = System.getLogger(MemberAdmission.class.getName());
 
-    /** A learner that is at most this many entries behind is caught up. */
-    private static final long CAUGHT_UP_ENTRIES = 100;
-
     /**
      * A step that has not answered for this long never will; the next one is refused by the library
      * if it still runs.
      */
     private static final long BUSY_NANOS_MAX = 10_000_000_000L;
 
-    private static final long NUDGE_NANOS = 100_000_000L;
-
     private final FoundCluster founding;
     private final RaftNode raftNode;
     private final LeaseGranter leader;
+    private final Voters voters;
     private final FeatureGate features;
     private final KnownMembers members;
     private final BootWitness witness;
@@ -57,12 +53,12 @@ public final class MemberAdmission {
     private long busySinceNanos;
     private boolean busy;
     private String lastProblem = "";
-    private long nudgedNanos = System.nanoTime();
 
     public MemberAdmission(
             FoundCluster founding,
             RaftNode raftNode,
             LeaseGranter leader,
+            Voters voters,
             FeatureGate features,
             KnownMembers members,
             BootWitness witness,
@@ -73,6 +69,7 @@ public final class MemberAdmission {
         this.founding = founding;
         this.raftNode = raftNode;
         this.leader = leader;
+        this.voters = voters;
         this.features = features;
         this.members = members;
         this.witness = witness;
@@ -85,8 +82,7 @@ public final class MemberAdmission {
     /** The next step of a node that wants to be in; takes it without waiting for it. */
     PortMessages.JoinReply join(NodeMetadata node) {
         boolean isStuck = busy && System.nanoTime() - busySinceNanos > BUSY_NANOS_MAX;
-        if (busy && !isStuck) {
-            nudge();
+        if ((busy && !isStuck) || voters.isChanging()) {
             return waiting("another membership change is in progress");
         }
         ClusterMetadata view = published.view();
@@ -179,14 +175,8 @@ public final class MemberAdmission {
         if (leader.mayHold(old.id())) {
             return waiting("node " + old.id() + " was recently alive with store " + old.storeId());
         }
-        if (raftNode.voters().contains(old.raftName())) {
-            return change(
-                    "the lost store is being removed", () -> raftNode.removeVoter(old.raftName()));
-        }
-        if (raftNode.learners().contains(old.raftName())) {
-            return change(
-                    "the lost store is being removed",
-                    () -> raftNode.removeLearner(old.raftName()));
+        if (raftNode.configured().contains(old.raftName())) {
+            return change("the lost store is being removed", () -> voters.remove(old.raftName()));
         }
         return step(
                 "the new store is being registered",
@@ -204,19 +194,12 @@ public final class MemberAdmission {
             return change("it is being added as a learner", () -> raftNode.addLearner(name));
         }
         long behind = raftNode.lastLogIndex() - leader.lastIndexOf(node.id());
-        if (leader.lastIndexOf(node.id()) < 0 || behind > CAUGHT_UP_ENTRIES) {
+        if (leader.lastIndexOf(node.id()) < 0 || behind > Voters.CAUGHT_UP_ENTRIES) {
             return waiting("it is " + behind + " entries behind");
         }
-        return change(
-                "it is being promoted to voter",
-                () ->
-                        raftNode.removeLearner(name)
-                                .thenComposeAsync(
-                                        status ->
-                                                status.isOk()
-                                                        ? raftNode.addVoter(name)
-                                                        : CompletableFuture.completedFuture(status),
-                                        executor));
+        return voters.hasSeat()
+                ? change("it is being promoted to voter", () -> voters.promote(name))
+                : new PortMessages.JoinReply(PortMessages.JoinReply.IN, "a learner");
     }
 
     private PortMessages.JoinReply step(String what, Supplier<CompletableFuture<Outcome>> step) {
@@ -234,7 +217,7 @@ public final class MemberAdmission {
 
     private PortMessages.JoinReply change(String what, Supplier<CompletableFuture<Status>> change) {
         begin();
-        change.get()
+        voters.exclusively(change)
                 .whenCompleteAsync(
                         (status, failure) -> {
                             busy = false;
@@ -261,21 +244,9 @@ public final class MemberAdmission {
         lastProblem = now;
     }
 
-    /**
-     * The library hears that a new voter has caught up only when an append is answered after it
-     * began to wait for that; on an idle log it waits for ever. So something is appended.
-     */
-    private void nudge() {
-        if (System.nanoTime() - nudgedNanos > NUDGE_NANOS) {
-            nudgedNanos = System.nanoTime();
-            propose.apply(new MetadataCommand.Barrier());
-        }
-    }
-
     private void begin() {
         busy = true;
         busySinceNanos = System.nanoTime();
-        nudgedNanos = busySinceNanos;
     }
 
     private static PortMessages.JoinReply waiting(String detail) {

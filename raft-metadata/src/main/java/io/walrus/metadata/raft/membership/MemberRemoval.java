@@ -31,6 +31,7 @@ import java.util.function.Supplier;
 public final class MemberRemoval {
     private final RaftNode raftNode;
     private final LeaseGranter leader;
+    private final Voters voters;
     private final PublishedView published;
     private final SingleThreadExecutor executor;
     private final Function<MetadataCommand, CompletableFuture<Outcome>> propose;
@@ -41,11 +42,13 @@ public final class MemberRemoval {
     public MemberRemoval(
             RaftNode raftNode,
             LeaseGranter leader,
+            Voters voters,
             PublishedView published,
             SingleThreadExecutor executor,
             Function<MetadataCommand, CompletableFuture<Outcome>> propose) {
         this.raftNode = raftNode;
         this.leader = leader;
+        this.voters = voters;
         this.published = published;
         this.executor = executor;
         this.propose = propose;
@@ -155,34 +158,37 @@ public final class MemberRemoval {
             return refused(
                     RefusalCode.NO_LEADER, "one removal at a time", "another one in progress");
         }
-        removal = removeNow(node, remove);
+        // The successor votes first, because the node may be needed for the live majority.
+        removal =
+                voters.exclusively(
+                        () ->
+                                voters.promoteSuccessorOf(node.id())
+                                        .thenComposeAsync(
+                                                promoted -> removeNow(node, remove), executor));
         return removal;
     }
 
     private CompletableFuture<Outcome> removeNow(NodeMetadata node, MetadataCommand remove) {
         String name = node.raftName();
-        Supplier<CompletableFuture<Status>> change =
-                raftNode.learners().contains(name)
-                        ? () -> raftNode.removeLearner(name)
-                        : () -> raftNode.removeVoter(name);
+        boolean isVoter = raftNode.voters().contains(name);
         // The command first where the leader itself leaves: it does not lead any more afterwards.
         if (name.equals(raftNode.name())) {
             return propose.apply(remove)
                     .thenComposeAsync(
                             outcome ->
                                     outcome.isApplied()
-                                            ? change.get().thenApply(status -> outcome)
+                                            ? voters.remove(name).thenApply(status -> outcome)
                                             : CompletableFuture.completedFuture(outcome),
                             executor);
         }
-        if (!raftNode.voters().contains(name) && !raftNode.learners().contains(name)) {
+        if (!raftNode.configured().contains(name)) {
             return propose.apply(remove);
         }
-        return change.get()
+        return voters.remove(name)
                 .thenComposeAsync(
                         status ->
                                 status.isOk()
-                                        ? removeMember(remove, name)
+                                        ? removeMember(remove, name, isVoter)
                                         : CompletableFuture.completedFuture(
                                                 new Outcome.Refused(
                                                         RefusalCode.NO_LEADER,
@@ -191,13 +197,16 @@ public final class MemberRemoval {
                         executor);
     }
 
-    /** What was written between the look and the command may forbid it: the node votes again. */
-    private CompletableFuture<Outcome> removeMember(MetadataCommand remove, String name) {
+    /** What was written between the look and the command may forbid it: the node is added again. */
+    private CompletableFuture<Outcome> removeMember(
+            MetadataCommand remove, String name, boolean wasVoter) {
+        Supplier<CompletableFuture<Status>> restore =
+                () -> wasVoter ? voters.addVoterOrLearner(name) : raftNode.addLearner(name);
         return propose.apply(remove)
                 .thenComposeAsync(
                         outcome ->
                                 outcome instanceof Outcome.Refused
-                                        ? raftNode.addVoter(name).thenApply(status -> outcome)
+                                        ? restore.get().thenApply(status -> outcome)
                                         : CompletableFuture.completedFuture(outcome),
                         executor);
     }
@@ -220,8 +229,7 @@ public final class MemberRemoval {
         if (refusal.isPresent()) {
             return refusal;
         }
-        List<String> voters = raftNode.voters();
-        boolean isLast = voters.size() == 1 && voters.contains(view.nodes().get(nodeId).raftName());
+        boolean isLast = raftNode.voters().equals(List.of(view.nodes().get(nodeId).raftName()));
         return isLast
                 ? Optional.of(
                         new Outcome.Refused(

@@ -1,6 +1,7 @@
 package io.walrus.metadata.raft.replication;
 
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.util.RepeatedTimer;
@@ -8,12 +9,13 @@ import com.alipay.sofa.jraft.util.Utils;
 import java.lang.reflect.Field;
 
 /**
- * Has a voter notice that its leader is gone. Two gaps of the library, each of which can leave a
+ * Has a member notice that its leader is gone. Two gaps of the library, each of which can leave a
  * cluster without a leader for ever, however many members are alive:
  *
  * <ul>
  *   <li>It starts no election timer for a node that is a learner when it starts, and none when that
- *       node becomes a voter later.
+ *       node becomes a voter later. A learner needs the timer too: it never stands for election,
+ *       but would otherwise follow a dead leader, and never learn that it was removed.
  *   <li>A leader without other voters is valid until the end of time. If it steps down while the
  *       second voter joins, the library looks at the old configuration once more and notes that
  *       again: the node then waits for a leader that it was itself.
@@ -59,8 +61,11 @@ final class ElectionTimer {
 
     /** Makes up for what the library left out. Call it once a heartbeat period. */
     void keepRunning() {
-        boolean isVoter = node.getCurrentConf().contains(node.getServerId());
-        if (isVoter && node.getNodeState() == State.STATE_FOLLOWER) {
+        Configuration members = node.getCurrentConf();
+        boolean isMember =
+                members.contains(node.getServerId())
+                        || members.getLearners().contains(node.getServerId());
+        if (isMember && node.getNodeState() == State.STATE_FOLLOWER) {
             expectLeaderFromNow();
             timer.start();
         }

@@ -288,26 +288,25 @@ public final class RaftNode {
 
     /** Names of all whom the newest membership in this member's log names, committed or not. */
     public List<String> configured() {
-        Configuration newest =
-                node instanceof NodeImpl library
-                        ? library.getCurrentConf()
-                        : stateMachine.members();
-        if (newest == null) {
-            return List.of();
-        }
+        Configuration newest = newestMembers();
         List<String> all = addresses(newest.listPeers());
         all.addAll(addresses(newest.listLearners()));
         return all;
     }
 
-    /** Learners' names, likewise. */
+    /**
+     * Learners' names in the newest membership. JRaft does not report them when they are committed.
+     */
     public List<String> learners() {
-        Configuration committed = stateMachine.members();
-        try {
-            return addresses(isLeader() ? node.listLearners() : committed.listLearners());
-        } catch (IllegalStateException e) {
-            return addresses(committed.listLearners());
-        }
+        return addresses(newestMembers().listLearners());
+    }
+
+    private Configuration newestMembers() {
+        Configuration newest =
+                node instanceof NodeImpl library
+                        ? library.getCurrentConf()
+                        : stateMachine.members();
+        return newest == null ? new Configuration() : newest;
     }
 
     public CompletableFuture<Status> addLearner(String address) {

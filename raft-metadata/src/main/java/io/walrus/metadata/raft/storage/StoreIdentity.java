@@ -25,7 +25,7 @@ public record StoreIdentity(
         FOUNDING,
         /** Asking members to take it in. */
         JOINING,
-        /** A voter, with a log that must be there at every start. */
+        /** A voter or learner, with a log that must be there at every start. */
         MEMBER
     }
 
