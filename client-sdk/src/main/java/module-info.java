@@ -1,8 +1,8 @@
 /**
  * The Walrus client for Vert.x, with the wire protocol and the command line.
  *
- * <p>Start with {@link io.walrus.client.WalrusClient}. The libraries that the command line needs
- * are optional, so an application that uses only the client can leave them out.
+ * <p>Start with {@link io.walrus.client.WalrusClient}. Micrometer and the libraries that the
+ * command line needs are optional, so an application that uses only the client can leave them out.
  */
 module io.walrus.client {
     requires transitive io.vertx.core;
@@ -17,10 +17,12 @@ module io.walrus.client {
     requires static org.apache.commons.compress;
     requires static org.apache.commons.io;
     requires static org.jspecify;
+    requires static micrometer.core;
 
     exports io.walrus.cli;
     exports io.walrus.client;
     exports io.walrus.client.bus;
+    exports io.walrus.client.micrometer;
     exports io.walrus.protocol;
     exports io.walrus.text;
 

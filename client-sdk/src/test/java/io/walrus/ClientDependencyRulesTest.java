@@ -39,7 +39,7 @@ class ClientDependencyRulesTest {
                     .resideInAnyPackage("java..", "io.walrus.protocol..", "io.vertx.core.buffer..");
 
     @ArchTest
-    static final ArchRule onlyTwoClassesUseInternalsOfVertx =
+    static final ArchRule onlyThreeClassesUseInternalsOfVertx =
             noClasses()
                     .that()
                     .resideInAPackage("io.walrus..")
@@ -47,6 +47,8 @@ class ClientDependencyRulesTest {
                     .doNotHaveSimpleName("UndeployHook")
                     .and()
                     .doNotHaveSimpleName("Contexts")
+                    .and()
+                    .doNotHaveSimpleName("CallerContext")
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(
@@ -66,6 +68,15 @@ class ClientDependencyRulesTest {
                             "com.github.freva..",
                             "org.HdrHistogram..",
                             "org.apache.commons..");
+
+    @ArchTest
+    static final ArchRule onlyOnePackageUsesMicrometer =
+            noClasses()
+                    .that()
+                    .resideOutsideOfPackage("io.walrus.client.micrometer")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage("io.micrometer..", "io.walrus.client.micrometer");
 
     /** It ends silently at a member that is damaged or has not arrived yet. */
     @ArchTest

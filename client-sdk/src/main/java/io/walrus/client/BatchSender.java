@@ -24,12 +24,12 @@ final class BatchSender {
 
     private record Held(List<TopicRecord> entries, Promise<Void> done) {}
 
-    private final WalrusClient client;
+    private final VerbClient client;
     private final String topic;
     private final Queue<Held> held = new ArrayDeque<>();
     private Known known = Known.NOTHING;
 
-    BatchSender(WalrusClient client, String topic) {
+    BatchSender(VerbClient client, String topic) {
         this.client = client;
         this.topic = topic;
     }
@@ -45,10 +45,10 @@ final class BatchSender {
             return oneByOne(entries);
         }
         if (known == Known.TAKES_BATCHES) {
-            return client.appendRecords(topic, entries).mapEmpty();
+            return client.appendUntraced(topic, entries).mapEmpty();
         }
         known = Known.ASKED;
-        return client.appendRecords(topic, entries)
+        return client.appendUntraced(topic, entries)
                 .<Void>mapEmpty()
                 .transform(answer -> onFirstAnswer(entries, answer));
     }
@@ -88,14 +88,9 @@ final class BatchSender {
 
     private Future<Void> oneByOne(List<TopicRecord> entries) {
         if (entries.size() == 1) {
-            return sendOne(entries.get(0));
+            return client.putUntraced(topic, entries.get(0));
         }
-        return Future.join(entries.stream().map(this::sendOne).toList()).mapEmpty();
-    }
-
-    private Future<Void> sendOne(TopicRecord record) {
-        return record.isPlain()
-                ? client.put(topic, record.payload())
-                : client.appendRecord(topic, record).mapEmpty();
+        return Future.join(entries.stream().map(one -> client.putUntraced(topic, one)).toList())
+                .mapEmpty();
     }
 }

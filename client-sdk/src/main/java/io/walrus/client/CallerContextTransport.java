@@ -17,8 +17,10 @@ final class CallerContextTransport implements CommandTransport {
     private final CommandTransport transport;
     private final Context ownContext;
     private final UndeployHook verticleEnd;
+    private final ClientMetrics metrics;
 
-    CallerContextTransport(Vertx vertx, CommandTransport transport) {
+    CallerContextTransport(Vertx vertx, CommandTransport transport, ClientMetrics metrics) {
+        this.metrics = metrics;
         this.transport = transport;
         this.ownContext = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.verticleEnd = UndeployHook.of(ownContext, transport::close);
@@ -26,32 +28,32 @@ final class CallerContextTransport implements CommandTransport {
 
     @Override
     public Future<Reply> send(Command command) {
-        return here(transport.send(command));
+        return here(command, false, transport.send(command));
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait command) {
-        return here(transport.sendApart(command));
+        return here(command, true, transport.sendApart(command));
     }
 
     @Override
     public Future<Reply> sendApart(GroupCommand.Take command) {
-        return here(transport.sendApart(command));
+        return here(command, true, transport.sendApart(command));
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
-        return here(transport.sendApart(wait, read));
+        return here(read, true, transport.sendApart(wait, read));
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand command) {
-        return here(transport.sendApart(command));
+        return here(command, true, transport.sendApart(command));
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
-        return here(transport.sendApart(wait, read));
+        return here(read, true, transport.sendApart(wait, read));
     }
 
     @Override
@@ -60,7 +62,9 @@ final class CallerContextTransport implements CommandTransport {
         return Contexts.closingOnCaller(transport.close());
     }
 
-    private <T> Future<T> here(Future<T> elsewhere) {
-        return Contexts.on(Contexts.currentOr(ownContext), elsewhere);
+    private Future<Reply> here(Command command, boolean isLongPoll, Future<Reply> elsewhere) {
+        return Contexts.on(
+                Contexts.currentOr(ownContext),
+                Measurements.request(metrics, command, isLongPoll, elsewhere));
     }
 }

@@ -7,6 +7,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.spi.tracing.VertxTracer;
 import java.lang.System.Logger.Level;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
@@ -14,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations on contexts that Vert.x's own clients use, but that its public API lacks. Only this
- * class and {@link UndeployHook} import internal packages of Vert.x.
+ * Operations on contexts that Vert.x's own clients use, but that its public API lacks. In this
+ * package, only this class and {@link UndeployHook} import internal packages of Vert.x.
  */
 final class Contexts {
 
@@ -44,6 +45,13 @@ final class Contexts {
     /** Returns a context that runs on the same thread, with empty context-local data of its own. */
     static Context duplicate(Context context) {
         return ((ContextInternal) context).unwrap().duplicate();
+    }
+
+    /** Returns the tracer of the context's Vert.x instance, or null if it has none. */
+    @SuppressWarnings("unchecked")
+    static @Nullable VertxTracer<Object, Object> tracerOf(Context context) {
+        VertxTracer<Object, Object> tracer = ((ContextInternal) context).tracer();
+        return VertxTracer.NOOP.equals(tracer) ? null : tracer;
     }
 
     /**

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("exports")
 public final class GroupStream implements ReadStream<TakenEntry> {
 
+    private final Context context;
     private final Context eventLoop;
     private final TopicGroup group;
     private final TakeOptions options;
@@ -36,13 +37,18 @@ public final class GroupStream implements ReadStream<TakenEntry> {
     private final PullStream<TakenEntry> stream;
 
     GroupStream(Vertx vertx, TopicGroup group, TakeOptions options) {
-        Context context = Contexts.ofCaller(vertx);
+        this.context = Contexts.ofCaller(vertx);
         this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
         this.options = options;
         this.held = new HeldEntries(eventLoop, group, options.getHoldMillis());
         this.stream =
-                new PullStream<>(context, "stream of " + group, RetryPolicy.GROUP, new Takes());
+                new PullStream<>(
+                        context,
+                        "stream of " + group,
+                        RetryPolicy.GROUP,
+                        group.metrics(),
+                        new Takes());
     }
 
     /**
@@ -111,6 +117,11 @@ public final class GroupStream implements ReadStream<TakenEntry> {
             if (!held.add(entries)) {
                 group.giveBack(entries, 0, GiveBack.UNHANDLED);
             }
+        }
+
+        @Override
+        public @Nullable Span startSpan(TakenEntry entry) {
+            return group.startSpan(context, entry);
         }
 
         @Override

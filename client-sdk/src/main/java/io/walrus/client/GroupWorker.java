@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.walrus.client.ClientMetrics.Outcome;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -78,7 +79,12 @@ public final class GroupWorker {
         this.handler = Objects.requireNonNull(handler, "handler");
         this.held = new HeldEntries(eventLoop, group, options.getHoldMillis());
         this.loop =
-                new PullLoop<>(eventLoop, "worker of " + group, RetryPolicy.WORKER, new Takes());
+                new PullLoop<>(
+                        eventLoop,
+                        "worker of " + group,
+                        RetryPolicy.WORKER,
+                        group.metrics(),
+                        new Takes());
         this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
     }
 
@@ -151,12 +157,14 @@ public final class GroupWorker {
         if (entry != null) {
             // Queued first, so that the next entry starts while a virtual thread awaits.
             queueDispatch();
-            Context own = Contexts.duplicate(context);
-            Contexts.dispatch(own, () -> handle(entry, own));
+            Span span = group.startSpan(context, entry);
+            Context own = span == null ? Contexts.duplicate(context) : span.context();
+            Contexts.dispatch(own, () -> handle(entry, own, span));
         }
     }
 
-    private void handle(TakenEntry entry, Context own) {
+    private void handle(TakenEntry entry, Context own, @Nullable Span span) {
+        long startNanos = System.nanoTime();
         Future<?> done;
         try {
             done =
@@ -169,8 +177,13 @@ public final class GroupWorker {
                 result -> {
                     Throwable failure = result.cause();
                     Contexts.post(eventLoop, () -> settle(entry, failure));
-                    if (failure != null && !isUnhandled(failure)) {
+                    Outcome outcome = outcomeOf(failure);
+                    if (outcome == Outcome.FAILED) {
                         report(own, "failed to handle " + entry, failure);
+                    }
+                    group.recordOutcome(outcome, System.nanoTime() - startNanos);
+                    if (span != null) {
+                        span.end(outcome == Outcome.FAILED ? failure : null);
                     }
                 });
     }
@@ -179,6 +192,7 @@ public final class GroupWorker {
         Future<Void> settled =
                 RetryPolicy.GROUP.retry(
                         eventLoop,
+                        group.metrics(),
                         () -> !isUndeployed,
                         () ->
                                 failure == null
@@ -220,6 +234,13 @@ public final class GroupWorker {
                             entries.forEach(held::remove);
                             advance();
                         });
+    }
+
+    private static Outcome outcomeOf(@Nullable Throwable failure) {
+        if (failure == null) {
+            return Outcome.SUCCEEDED;
+        }
+        return isUnhandled(failure) ? Outcome.UNHANDLED : Outcome.FAILED;
     }
 
     private static boolean isUnhandled(Throwable failure) {

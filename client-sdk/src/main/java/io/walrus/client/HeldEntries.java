@@ -77,7 +77,8 @@ final class HeldEntries {
     private void extend() {
         scheduleExtension();
         long next = nextTimer();
-        RetryPolicy.GROUP.retry(eventLoop, () -> nextTimer() == next, this::sendExtension);
+        RetryPolicy.GROUP.retry(
+                eventLoop, group.metrics(), () -> nextTimer() == next, this::sendExtension);
     }
 
     private Future<?> sendExtension() {

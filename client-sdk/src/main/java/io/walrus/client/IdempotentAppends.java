@@ -173,6 +173,10 @@ final class IdempotentAppends {
         vertx.setTimer(Math.max(1, millis), timer -> eventLoop.runOnContext(turn -> work.run()));
     }
 
+    ClientMetrics metrics() {
+        return options.getMetrics();
+    }
+
     long nowNanos() {
         return nanoClock.getAsLong();
     }

@@ -56,6 +56,7 @@ final class MergedReads {
     private final Context context;
     private final PullStream<Entry> stream;
     private final RetryPolicy policy;
+    private final ClientMetrics metrics;
     private final boolean isEndingAtEnd;
     private final List<PartitionReader> partitions;
     private final IntFunction<PartitionReader> openAdded;
@@ -83,10 +84,12 @@ final class MergedReads {
             Context context,
             PullStream<Entry> stream,
             TopicReaderOptions options,
+            ClientMetrics metrics,
             List<PartitionReader> partitions,
             IntFunction<PartitionReader> openAdded) {
         this.context = context;
         this.stream = stream;
+        this.metrics = metrics;
         this.policy = RetryPolicy.of(options);
         this.isEndingAtEnd = options.isEndingAtEnd();
         this.partitions = partitions;
@@ -241,6 +244,7 @@ final class MergedReads {
             stream.abort(failure);
             return;
         }
+        metrics.retried(ClientMetrics.Retry.READ);
         long millis = policy.pauseMillis(failure, turn.retries++);
         PullLoop.LOGGER.log(
                 Level.DEBUG,

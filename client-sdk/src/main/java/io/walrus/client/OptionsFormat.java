@@ -3,12 +3,14 @@ package io.walrus.client;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.tracing.TracingPolicy;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -85,6 +87,11 @@ final class OptionsFormat<O> {
                             WalrusClientOptions::isStraightToLeaders,
                             WalrusClientOptions::setStraightToLeaders,
                             OptionsFormat::flag)
+                    .with(
+                            "tracingPolicy",
+                            options -> Objects.toString(options.getTracingPolicy(), null),
+                            WalrusClientOptions::setTracingPolicy,
+                            OptionsFormat::tracingPolicy)
                     .with(
                             "netClientOptions",
                             options -> options.getNetClientOptions().toJson(),
@@ -401,6 +408,15 @@ final class OptionsFormat<O> {
 
     private static JsonObject json(Place place) {
         return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    }
+
+    private static TracingPolicy tracingPolicy(Object value) {
+        for (TracingPolicy policy : TracingPolicy.values()) {
+            if (policy.name().equals(value)) {
+                return policy;
+            }
+        }
+        throw expected("IGNORE, PROPAGATE or ALWAYS", value);
     }
 
     private static NetClientOptions net(Object value) {

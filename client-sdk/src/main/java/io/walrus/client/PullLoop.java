@@ -40,6 +40,7 @@ final class PullLoop<T> {
     private final String name;
     private final RetryPolicy policy;
     private final Owner<T> owner;
+    private final ClientMetrics metrics;
 
     private boolean isInFlight;
     private boolean isStopped;
@@ -52,7 +53,13 @@ final class PullLoop<T> {
     /** Identifies the stall that was last reported, so that each is reported once. */
     private @Nullable Object reportedStall;
 
-    PullLoop(Context context, String name, RetryPolicy policy, Owner<T> owner) {
+    PullLoop(
+            Context context,
+            String name,
+            RetryPolicy policy,
+            ClientMetrics metrics,
+            Owner<T> owner) {
+        this.metrics = metrics;
         this.context = context;
         this.name = name;
         this.policy = policy;
@@ -110,6 +117,7 @@ final class PullLoop<T> {
             owner.onFailure(failure);
             return;
         }
+        metrics.retried(ClientMetrics.Retry.READ);
         long pauseMillis = policy.pauseMillis(failure, earlier);
         LOGGER.log(
                 Level.DEBUG,

@@ -28,6 +28,11 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         /** Requests the next batch. The demand is at least 1. */
         Future<List<T>> pull(long demand);
 
+        /** Starts the span for handling an entry, or returns null if the entry is not traced. */
+        default @Nullable Span startSpan(T entry) {
+            return null;
+        }
+
         /** Called when the handler has returned normally. */
         default void onHandled(T entry) {}
 
@@ -78,12 +83,17 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     /** The stream has ended, but the handler for that outcome has not been set yet. */
     private boolean owesOutcome;
 
-    PullStream(Context context, String name, RetryPolicy policy, Source<T> source) {
+    PullStream(
+            Context context,
+            String name,
+            RetryPolicy policy,
+            ClientMetrics metrics,
+            Source<T> source) {
         this.context = context;
         this.name = name;
         this.policy = policy;
         this.source = source;
-        this.loop = new PullLoop<>(context, name, policy, this);
+        this.loop = new PullLoop<>(context, name, policy, metrics, this);
         this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
     }
 
@@ -247,7 +257,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     private void deliver(Handler<T> current, T entry) {
         isDelivering = true;
         try {
-            current.handle(entry);
+            handle(current, entry);
             source.onHandled(entry);
         } catch (Throwable thrown) {
             source.onHandlerFailed(entry, thrown);
@@ -258,6 +268,26 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         } finally {
             isDelivering = false;
         }
+    }
+
+    private void handle(Handler<T> current, T entry) {
+        Span span = source.startSpan(entry);
+        if (span == null) {
+            current.handle(entry);
+            return;
+        }
+        try {
+            Contexts.callFrom(
+                    span.context(),
+                    () -> {
+                        current.handle(entry);
+                        return entry;
+                    });
+        } catch (Throwable thrown) {
+            span.end(thrown);
+            throw thrown;
+        }
+        span.end(null);
     }
 
     /** Requests nothing more, and ends the stream with a failure once its buffer is empty. */

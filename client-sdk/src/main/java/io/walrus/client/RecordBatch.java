@@ -153,7 +153,7 @@ final class RecordBatch {
                 command,
                 new Reply.Err(
                         ErrorCode.UNSUPPORTED,
-                        "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls"));
+                        "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers"));
     }
 
     private static long length(@Nullable Buffer bytes) {

@@ -77,14 +77,19 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
     }
 
     /** Sends a single request until it succeeds, may not be retried, or is no longer wanted. */
-    Future<Void> retry(Context context, BooleanSupplier isWanted, Supplier<Future<?>> request) {
+    Future<Void> retry(
+            Context context,
+            ClientMetrics metrics,
+            BooleanSupplier isWanted,
+            Supplier<Future<?>> request) {
         Promise<Void> outcome = Promise.promise();
-        attempt(context, isWanted, request, 0, outcome);
+        attempt(context, metrics, isWanted, request, 0, outcome);
         return outcome.future();
     }
 
     private void attempt(
             Context context,
+            ClientMetrics metrics,
             BooleanSupplier isWanted,
             Supplier<Future<?>> request,
             int retries,
@@ -94,12 +99,14 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
                         done -> outcome.complete(),
                         failure -> {
                             if (allowsRetry(failure, retries) && isWanted.getAsBoolean()) {
+                                metrics.retried(ClientMetrics.Retry.ACKNOWLEDGEMENT);
                                 Contexts.after(
                                         context,
                                         pauseMillis(failure, retries),
                                         () ->
                                                 attempt(
                                                         context,
+                                                        metrics,
                                                         isWanted,
                                                         request,
                                                         retries + 1,

@@ -40,6 +40,7 @@ final class TcpSession implements FrameHandler {
     private final int frameBytesMax;
     private final ReplyDelivery delivery;
     private final Owner owner;
+    private final ClientMetrics metrics;
     private final FrameParser frames = FrameParser.ofReplies();
     private final Deque<PendingRequest> inFlight = new ArrayDeque<>();
     private boolean lost;
@@ -57,9 +58,11 @@ final class TcpSession implements FrameHandler {
         this.frameBytesMax = options.getFrameBytesMax();
         this.delivery = delivery;
         this.owner = owner;
+        this.metrics = options.getMetrics();
     }
 
     void start() {
+        metrics.connectionOpened();
         socket.exceptionHandler(failure -> lose("the connection failed", failure));
         socket.closeHandler(closed -> lose(whyClosed(), null));
         socket.drainHandler(
@@ -192,6 +195,7 @@ final class TcpSession implements FrameHandler {
     private void lose(String why, Throwable cause) {
         if (!lost) {
             lost = true;
+            metrics.connectionClosed();
             owner.onLost(this, why, cause);
         }
     }

@@ -44,6 +44,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final Context netOwner;
 
     private final WalrusClientOptions options;
+    private final boolean isForLongPolls;
     private final List<SocketAddress> addresses;
     private final LongSupplier nanoClock;
     private final ReconnectBackoff pause;
@@ -75,7 +76,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     static TcpTransport create(Vertx vertx, Context eventLoop, WalrusClientOptions options) {
         return new TcpTransport(
-                vertx, options, System::nanoTime, RandomGenerator.getDefault(), eventLoop);
+                vertx, options, System::nanoTime, RandomGenerator.getDefault(), eventLoop, false);
     }
 
     private TcpTransport(
@@ -83,7 +84,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             WalrusClientOptions options,
             LongSupplier nanoClock,
             RandomGenerator random,
-            Context context) {
+            Context context,
+            boolean isForLongPolls) {
+        this.isForLongPolls = isForLongPolls;
         this.vertx = vertx;
         this.context = context;
         this.netOwner = Contexts.detached(context);
@@ -100,7 +103,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         this.longPolls =
                 new LongPollConnections(
                         context,
-                        () -> new TcpTransport(vertx, options, nanoClock, random, context));
+                        () -> new TcpTransport(vertx, options, nanoClock, random, context, true));
         this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
 
@@ -115,6 +118,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     }
 
     private Future<Reply> send(Command command, long patienceMillis) {
+        return Measurements.request(
+                options.getMetrics(), command, isForLongPolls, enqueue(command, patienceMillis));
+    }
+
+    private Future<Reply> enqueue(Command command, long patienceMillis) {
         long bytes = CommandWriter.bodyBytesMax(command);
         int limit = options.getFrameBytesMax() + CommandWriter.marginBytes(command);
         if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
@@ -390,6 +398,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     }
 
     private void onConnectFailed(SocketAddress address, Throwable failure, int tried) {
+        options.getMetrics().connectionFailed();
         connectFailures.refused(address.toString(), failure);
         addressIndex = (addressIndex + 1) % addresses.size();
         if (tried + 1 < addresses.size()) {

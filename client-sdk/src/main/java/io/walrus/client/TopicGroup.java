@@ -25,6 +25,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group of workers that share the entries of a topic. Each entry goes to one worker at a time,
@@ -47,7 +48,7 @@ import java.util.stream.Collectors;
 public final class TopicGroup {
 
     private final Vertx vertx;
-    private final WalrusClient client;
+    private final VerbClient client;
     private final GroupRequests requests;
     private final String topic;
     private final String name;
@@ -56,7 +57,7 @@ public final class TopicGroup {
     /** The entries that running streams keep alive for their handlers. */
     private final Set<HeldEntries> streams = ConcurrentHashMap.newKeySet();
 
-    TopicGroup(Vertx vertx, WalrusClient client, GroupRequests requests) {
+    TopicGroup(Vertx vertx, VerbClient client, GroupRequests requests) {
         this.vertx = vertx;
         this.client = client;
         this.requests = requests;
@@ -246,6 +247,19 @@ public final class TopicGroup {
                 (at, some) -> new GroupCommand.Extend(at, name, holdMillis, receipts(some)));
     }
 
+    ClientMetrics metrics() {
+        return client.clientMetrics();
+    }
+
+    void recordOutcome(ClientMetrics.Outcome outcome, long nanos) {
+        metrics().entryHandled(topic, name, outcome, nanos);
+    }
+
+    /** Starts the span for handling an entry, or returns null if the entry is not traced. */
+    @Nullable Span startSpan(Context consumer, TakenEntry entry) {
+        return client.tracing().receive(consumer, topic, name, entry);
+    }
+
     void track(HeldEntries held) {
         streams.add(held);
     }
@@ -349,6 +363,14 @@ public final class TopicGroup {
                                 returned == 0
                                         ? Future.succeededFuture(before)
                                         : redrive(before + returned));
+    }
+
+    /**
+     * Moves the group to a place, to replay or skip entries. A place belongs to one partition, so
+     * this fails for the plain name of a topic that has several.
+     */
+    public Future<Void> moveTo(Place place) {
+        return done(new GroupCommand.Move(topic, name, place.segment(), place.offset()));
     }
 
     /** Deletes the group and its state. The topic and the dead letters remain. */

@@ -271,6 +271,9 @@ final class TopicProducer {
     }
 
     private void send(PendingAppend append, Command command) {
+        if (append.lastFailure != null) {
+            owner.metrics().retried(ClientMetrics.Retry.APPEND);
+        }
         append.topicId = topicId;
         appends.send(append);
         stalls.watch();

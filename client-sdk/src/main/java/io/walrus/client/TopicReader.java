@@ -56,6 +56,8 @@ public final class TopicReader implements ReadStream<Entry> {
     private final String topic;
     private final BiFunction<String, Long, PinnedTransport> transports;
     private final RetryPolicy policy;
+    private final Tracing tracing;
+    private final ClientMetrics metrics;
     private final PullStream<Entry> stream;
     private final boolean hasCursor;
     private volatile @Nullable Handler<Long> missedHandler;
@@ -71,17 +73,20 @@ public final class TopicReader implements ReadStream<Entry> {
      */
     TopicReader(
             Vertx vertx,
+            VerbClient client,
             BiFunction<String, Long, PinnedTransport> transports,
             String topic,
             TopicReaderOptions options) {
         this.context = Contexts.ofCaller(vertx);
         this.vertx = context.owner();
         this.transports = transports;
+        this.tracing = client.tracing();
+        this.metrics = client.clientMetrics();
         this.topic = topic;
         this.options = options;
         this.hasCursor = !options.getCursor().isEmpty();
         this.policy = RetryPolicy.of(options);
-        this.stream = new PullStream<>(context, "reader of " + topic, policy, new Reads());
+        this.stream = new PullStream<>(context, "reader of " + topic, policy, metrics, new Reads());
         partitions.add(open(topic, options.getTopicId(), options));
     }
 
@@ -299,6 +304,7 @@ public final class TopicReader implements ReadStream<Entry> {
                             context,
                             stream,
                             options,
+                            metrics,
                             partitions,
                             index -> openPartition(index, fromFirst));
             startCommitting();
@@ -335,6 +341,11 @@ public final class TopicReader implements ReadStream<Entry> {
                                                                     stream.abort(failure);
                                                                 }
                                                             })));
+        }
+
+        @Override
+        public @Nullable Span startSpan(Entry entry) {
+            return tracing.receive(context, topic, null, entry);
         }
 
         @Override

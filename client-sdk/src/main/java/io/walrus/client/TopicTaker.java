@@ -41,7 +41,7 @@ public final class TopicTaker implements ReadStream<Buffer> {
     private final PullStream<Buffer> stream;
     private volatile @Nullable Handler<Long> missedHandler;
 
-    TopicTaker(Vertx vertx, WalrusClient client, String topic, TopicTakerOptions options) {
+    TopicTaker(Vertx vertx, VerbClient client, String topic, TopicTakerOptions options) {
         this.client = client;
         this.topic = topic;
         this.options = options;
@@ -50,6 +50,7 @@ public final class TopicTaker implements ReadStream<Buffer> {
                         Contexts.ofCaller(vertx),
                         "taker of " + topic,
                         RetryPolicy.TAKER,
+                        client.clientMetrics(),
                         new Gets());
     }
 

@@ -8,6 +8,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
 import io.walrus.protocol.TopicRecord;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -38,6 +39,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private final String topic;
     private final TopicWriterOptions options;
     private final BatchSender sender;
+    private final Tracing tracing;
     private final Context context;
     private final Promise<Void> ended;
 
@@ -56,10 +58,11 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private boolean ending;
     private Throwable failure;
 
-    TopicWriter(Vertx vertx, WalrusClient client, String topic, TopicWriterOptions options) {
+    TopicWriter(Vertx vertx, VerbClient client, String topic, TopicWriterOptions options) {
 
         this.topic = topic;
         this.options = options;
+        this.tracing = client.tracing();
         this.sender = new BatchSender(client, topic);
         this.queueBytesMax = options.getQueueBytesMax();
         this.context = Contexts.ofCaller(vertx);
@@ -88,6 +91,13 @@ public final class TopicWriter implements WriteStream<Buffer> {
      * {@link WalrusClient#appendRecord}.
      */
     public Future<Void> writeRecord(TopicRecord record) {
+        // Each write is traced here, because a batch mixes the entries of several traces.
+        return tracing.isEnabled()
+                ? tracing.send(topic, List.of(record), traced -> enqueue(traced.get(0)))
+                : enqueue(record);
+    }
+
+    private Future<Void> enqueue(TopicRecord record) {
         long bytes = RecordBatch.bytesOf(record);
         WriterBatch begun = null;
         Future<Void> acknowledged;

@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.SocketAddress;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -22,9 +23,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The verbs as futures of values, over any transport. */
 final class VerbClient implements WalrusClient {
@@ -39,26 +42,41 @@ final class VerbClient implements WalrusClient {
             new PartitionCounts(topic -> partitions(Partition.of(topic).name()), System::nanoTime);
 
     private final PartitionRouter router;
+    private final Tracing tracing;
+    private final ClientMetrics metrics;
 
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
 
     VerbClient(Vertx vertx, CommandTransport transport) {
-        this(vertx, transport, null);
+        this(vertx, transport, new WalrusClientOptions());
     }
 
-    private VerbClient(Vertx vertx, CommandTransport transport, IdempotentAppends appends) {
+    VerbClient(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
+        this(vertx, transport, null, options, null);
+    }
+
+    private VerbClient(
+            Vertx vertx,
+            CommandTransport transport,
+            IdempotentAppends appends,
+            WalrusClientOptions options,
+            @Nullable SocketAddress server) {
         this.vertx = vertx;
         this.transport = transport;
         this.appends = appends;
-        this.router = new PartitionRouter(Contexts.eventLoopOf(vertx.getOrCreateContext()), counts);
+        Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
+        this.router = new PartitionRouter(eventLoop, counts);
+        this.tracing = new Tracing(eventLoop, options, server);
+        this.metrics = options.getMetrics();
     }
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
         Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         var transport = TcpTransport.create(vertx, eventLoop, options);
+        SocketAddress server = options.socketAddresses().get(0);
         if (!options.isStoredOnce()) {
-            return new VerbClient(vertx, transport);
+            return new VerbClient(vertx, transport, null, options, server);
         }
         var leaders =
                 new LeaderConnections(
@@ -73,7 +91,7 @@ final class VerbClient implements WalrusClient {
                 new IdempotentAppends(
                         vertx, eventLoop, transport, leaders, options, System::nanoTime);
         transport.ended().onComplete(ended -> appends.abandon());
-        return new VerbClient(vertx, transport, appends);
+        return new VerbClient(vertx, transport, appends, options, server);
     }
 
     private static NodeConnection connectionTo(
@@ -100,6 +118,26 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> put(String topic, Buffer payload) {
+        return tracing.isEnabled()
+                ? tracing.send(
+                        topic,
+                        recordsOf(List.of(payload)),
+                        traced -> putUntraced(topic, traced.get(0)))
+                : putUntraced(topic, payload);
+    }
+
+    private static List<TopicRecord> recordsOf(List<Buffer> payloads) {
+        return payloads.stream().map(Objects::requireNonNull).map(TopicRecord::of).toList();
+    }
+
+    /** Appends a record that already has its trace headers, if it needs any. */
+    Future<Void> putUntraced(String topic, TopicRecord record) {
+        return record.isPlain()
+                ? putUntraced(topic, record.payload())
+                : appendUntraced(topic, List.of(record)).mapEmpty();
+    }
+
+    private Future<Void> putUntraced(String topic, Buffer payload) {
         var put = new Command.Put(topic, payload);
         return router.send(
                 topic,
@@ -130,7 +168,8 @@ final class VerbClient implements WalrusClient {
     }
 
     private Future<Void> put(Command.Put put) {
-        return appends == null ? done(put) : appends.append(put).mapEmpty();
+        return Measurements.append(
+                metrics, put, appends == null ? done(put) : appends.append(put).mapEmpty());
     }
 
     private <T> Future<T> watched(String topic, Future<T> append) {
@@ -163,16 +202,38 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Place> append(String topic, Buffer payload) {
-        return append(new Command.Append(topic, payload));
+        return appendTraced(new Command.Append(topic, payload));
     }
 
     @Override
     public Future<Place> appendBatch(String topic, List<Buffer> payloads) {
-        return append(new Command.AppendBatch(topic, payloads));
+        return appendTraced(new Command.AppendBatch(topic, payloads));
+    }
+
+    private Future<Place> appendTraced(Command.OnTopic plain) {
+        if (!tracing.isEnabled()) {
+            return append(plain);
+        }
+        return tracing.send(
+                plain.topic(),
+                recordsOf(plain.entries()),
+                traced ->
+                        traced.get(0).isPlain()
+                                ? append(plain)
+                                : new RecordBatch(plain.topic(), traced, this::append)
+                                        .appendWhole()
+                                        .map(places -> places.get(0).place()));
     }
 
     @Override
     public Future<List<RecordPlace>> appendRecords(String topic, List<TopicRecord> records) {
+        return tracing.isEnabled()
+                ? tracing.send(topic, records, traced -> appendUntraced(topic, traced))
+                : appendUntraced(topic, records);
+    }
+
+    /** Appends records that already have their trace headers, if they need any. */
+    Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
         var batch = new RecordBatch(TopicName.check(topic), records, this::append);
         return router.send(
                 topic,
@@ -193,7 +254,10 @@ final class VerbClient implements WalrusClient {
     }
 
     private Future<Place> append(Command.OnTopic command) {
-        return appends == null ? call(command, VerbClient::place) : appends.append(command);
+        return Measurements.append(
+                metrics,
+                command,
+                appends == null ? call(command, VerbClient::place) : appends.append(command));
     }
 
     @Override
@@ -351,6 +415,7 @@ final class VerbClient implements WalrusClient {
     public TopicReader reader(String topic, TopicReaderOptions options) {
         return new TopicReader(
                 vertx,
+                this,
                 (name, id) -> new PinnedTransport(transport, incarnations, name, id),
                 TopicName.check(topic),
                 new TopicReaderOptions(options));
@@ -408,6 +473,14 @@ final class VerbClient implements WalrusClient {
                                         appends == null
                                                 ? transport.close()
                                                 : appends.close().eventually(transport::close)));
+    }
+
+    Tracing tracing() {
+        return tracing;
+    }
+
+    ClientMetrics clientMetrics() {
+        return metrics;
     }
 
     private Future<Void> done(Command command) {

@@ -58,8 +58,18 @@ public interface WalrusClient {
      * closed, or when the verticle that created the client is undeployed.
      */
     static WalrusClient over(Vertx vertx, CommandTransport transport) {
+        return over(vertx, transport, new WalrusClientOptions());
+    }
+
+    /**
+     * Creates a client like {@link #over(Vertx, CommandTransport)}, with the tracing policy and the
+     * metrics of the options. Trace headers are left out if they would make a request exceed {@code
+     * frameBytesMax}. The other options apply only to TCP, and are ignored.
+     */
+    static WalrusClient over(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
         VertxVersion.requireSupported();
-        return new VerbClient(vertx, new CallerContextTransport(vertx, transport));
+        return new VerbClient(
+                vertx, new CallerContextTransport(vertx, transport, options.getMetrics()), options);
     }
 
     /** Creates a topic. Also succeeds if the topic already exists. */
@@ -228,6 +238,14 @@ public interface WalrusClient {
      * @return a future that fails with {@code CURSOR_MOVED} if the cursor is at neither place
      */
     Future<Void> seek(String topic, String name, Place from, Place to);
+
+    /**
+     * Deletes a named cursor. The plain name of a topic deletes it in every partition. Also
+     * succeeds if there is no such cursor.
+     */
+    default Future<Void> deleteCursor(String topic, String name) {
+        return accepted(new RecordCommand.DeleteCursor(topic, name)).mapEmpty();
+    }
 
     /** Returns the places of the topic's committed cursors, by cursor name. */
     Future<Map<String, Place>> cursors(String topic);

@@ -3,14 +3,18 @@ package io.walrus.client;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.SocketAddress;
+import io.vertx.core.tracing.TracingPolicy;
 import io.walrus.protocol.FrameParser;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Options for a {@link WalrusClient}: its addresses, timeouts and limits. The client copies them
  * when it is created, so later changes have no effect on it.
  */
+@SuppressWarnings("exports")
 public final class WalrusClientOptions {
 
     /** The port that is used if an address does not include one. */
@@ -33,6 +37,8 @@ public final class WalrusClientOptions {
     private boolean storedOnce = true;
     private boolean straightToLeaders = true;
     private NetClientOptions net = new NetClientOptions();
+    private @Nullable TracingPolicy tracingPolicy;
+    private ClientMetrics metrics = ClientMetrics.NONE;
 
     /** Creates the default options. */
     public WalrusClientOptions() {}
@@ -67,6 +73,8 @@ public final class WalrusClientOptions {
         storedOnce = other.storedOnce;
         straightToLeaders = other.straightToLeaders;
         net = new NetClientOptions(other.net);
+        tracingPolicy = other.tracingPolicy;
+        metrics = other.metrics;
     }
 
     /**
@@ -318,6 +326,37 @@ public final class WalrusClientOptions {
      */
     public WalrusClientOptions setStraightToLeaders(boolean straightToLeaders) {
         this.straightToLeaders = straightToLeaders;
+        return this;
+    }
+
+    /** Returns the tracing policy, or null if none has been set, which is the default. */
+    public @Nullable TracingPolicy getTracingPolicy() {
+        return tracingPolicy;
+    }
+
+    /**
+     * Sets when the client creates spans, if Vert.x has a tracer. Without a policy, the client acts
+     * as with {@code PROPAGATE}, except that a trace does not continue through a plain entry.
+     *
+     * <p>With {@code PROPAGATE} or {@code ALWAYS}, a traced plain entry is stored as a record,
+     * whose headers carry the trace. Every node must then support records, and the first one
+     * permanently raises the cluster to feature level 6. Readers get the same payload either way.
+     */
+    public WalrusClientOptions setTracingPolicy(@Nullable TracingPolicy tracingPolicy) {
+        this.tracingPolicy = tracingPolicy;
+        return this;
+    }
+
+    /**
+     * Returns the receiver of the client's measurements. The default is {@link ClientMetrics#NONE}.
+     */
+    public ClientMetrics getMetrics() {
+        return metrics;
+    }
+
+    /** Sets the receiver of the client's measurements. This option has no JSON form. */
+    public WalrusClientOptions setMetrics(ClientMetrics metrics) {
+        this.metrics = Objects.requireNonNull(metrics, "metrics");
         return this;
     }
 

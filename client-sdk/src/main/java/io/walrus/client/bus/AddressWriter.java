@@ -1,7 +1,9 @@
 package io.walrus.client.bus;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
@@ -9,6 +11,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Appends entries in the order of the calls, and creates each topic before its first entry. */
 final class AddressWriter {
@@ -32,18 +35,19 @@ final class AddressWriter {
 
     /** Any thread may call this method. The future completes on the caller's context. */
     Future<Void> write(String topic, TopicRecord entry) {
+        Context caller = Vertx.currentContext();
         return CallerContext.of(
-                put(topic, entry)
+                put(topic, entry, caller)
                         .recover(
                                 failure ->
                                         isDeleted(failure)
-                                                ? put(topic, entry)
+                                                ? put(topic, entry, caller)
                                                 : Future.failedFuture(failure)));
     }
 
-    private Future<Void> put(String topic, TopicRecord entry) {
+    private Future<Void> put(String topic, TopicRecord entry, @Nullable Context caller) {
         OpenTopic open = topics.computeIfAbsent(topic, OpenTopic::new);
-        return open.put(entry)
+        return open.put(entry, caller)
                 .onFailure(
                         failure -> {
                             if (open.exists.future().failed() || isDeleted(failure)) {
@@ -78,7 +82,7 @@ final class AddressWriter {
             exists.complete();
         }
 
-        synchronized Future<Void> put(TopicRecord entry) {
+        synchronized Future<Void> put(TopicRecord entry, @Nullable Context caller) {
             if (!exists.future().isComplete()) {
                 if (waiting == WAITING_MAX
                         || waitingBytes + entry.payload().length() > WAITING_BYTES_MAX) {
@@ -88,11 +92,13 @@ final class AddressWriter {
                 waitingBytes += entry.payload().length();
             }
             return exists.future()
-                    .compose(
-                            done ->
-                                    entry.isPlain()
-                                            ? client.put(name, entry.payload())
-                                            : client.appendRecord(name, entry).mapEmpty());
+                    .compose(done -> CallerContext.callFrom(caller, () -> append(entry)));
+        }
+
+        private Future<Void> append(TopicRecord entry) {
+            return entry.isPlain()
+                    ? client.put(name, entry.payload())
+                    : client.appendRecord(name, entry).mapEmpty();
         }
 
         private WalrusClientException tooMany() {

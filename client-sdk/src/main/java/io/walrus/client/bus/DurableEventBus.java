@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * durable, and fails in the same ways as the futures of {@link WalrusClient}. Delivery is at least
  * once: a message is redelivered until a consumer acknowledges it or it becomes a dead letter.
  *
- * <p>The durable bus shares its codecs with the Vert.x event bus, but not its addresses,
- * interceptors or tracing. Use a {@linkplain #bridge bridge} to connect the two.
+ * <p>The durable bus shares its codecs with the Vert.x event bus, but not its addresses or
+ * interceptors. Use a {@linkplain #bridge bridge} to connect the two. Messages are traced according
+ * to the {@linkplain io.walrus.client.WalrusClientOptions#setTracingPolicy policy of the client}.
  *
  * <p>This class is thread-safe. Closing the client stops all consumers.
  */
