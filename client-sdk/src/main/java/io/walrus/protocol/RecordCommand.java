@@ -118,6 +118,23 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /** Returns the place of a partition's shared cursor, without moving it. */
+    record SharedCursor(String topic) implements RecordCommand {
+        public SharedCursor {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Lists the Kafka consumer groups in one partition of the internal offsets topic, with the
+     * topics in which they have committed offsets. Only nodes may send it.
+     */
+    record KafkaGroups(String topic) implements RecordCommand {
+        public KafkaGroups {
+            TopicName.check(topic);
+        }
+    }
+
     /**
      * Waits like {@link Command.Wait} in several partitions of a topic, and returns a JSON array of
      * the partitions that should be read. The array is empty at the timeout.

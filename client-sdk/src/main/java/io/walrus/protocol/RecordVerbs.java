@@ -121,6 +121,28 @@ final class RecordVerbs {
                     in -> new RecordCommand.Commits(in.name()),
                     (commits, out) -> {});
 
+    static final VerbRow<RecordCommand.SharedCursor> SHARED =
+            new VerbRow<>(
+                    RecordCommand.SharedCursor.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.PLACE,
+                    "SHARED <topic>",
+                    in -> new RecordCommand.SharedCursor(in.name()),
+                    (shared, out) -> {});
+
+    static final VerbRow<RecordCommand.KafkaGroups> KGROUPS =
+            new VerbRow<>(
+                    RecordCommand.KafkaGroups.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KGROUPS <topic>",
+                    in -> new RecordCommand.KafkaGroups(in.name()),
+                    (groups, out) -> {});
+
     static final VerbRow<RecordCommand.Producers> PRODS =
             new VerbRow<>(
                     RecordCommand.Producers.class,

@@ -412,6 +412,8 @@ public enum Verb {
     TRIM(RecordVerbs.TRIM),
     PARTS(RecordVerbs.PARTS),
     COMMITS(RecordVerbs.COMMITS),
+    SHARED(RecordVerbs.SHARED),
+    KGROUPS(RecordVerbs.KGROUPS),
     PRODS(RecordVerbs.PRODS),
 
     BULK(ReplicaVerbs.BULK),

@@ -206,6 +206,8 @@ class RoundTripTest {
                 Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
                 topic.map(RecordCommand.Commits::new),
+                topic.map(RecordCommand.SharedCursor::new),
+                topic.map(RecordCommand.KafkaGroups::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
                 Combinators.combine(topic, small)
                         .as(

@@ -1,6 +1,7 @@
 package io.walrus.node.commit;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -105,6 +106,26 @@ public final class OffsetsState {
     public synchronized List<String> topicsOf(String group) {
         Group found = groups.get(group);
         return found == null ? List.of() : List.copyOf(found.offsetsByTopic.keySet());
+    }
+
+    /** Returns the existing topics in which each group has committed offsets. */
+    public synchronized Map<String, List<String>> topicsByGroup(ClusterMetadata view) {
+        var all = new LinkedHashMap<String, List<String>>();
+        groups.forEach(
+                (name, group) ->
+                        all.put(
+                                name,
+                                group.offsetsByTopic.entrySet().stream()
+                                        .filter(
+                                                topic ->
+                                                        topic.getValue().values().stream()
+                                                                .anyMatch(
+                                                                        offset ->
+                                                                                !offset.isDeletedIn(
+                                                                                        view)))
+                                        .map(Map.Entry::getKey)
+                                        .toList()));
+        return all;
     }
 
     public synchronized Optional<CommittedOffset> offset(String group, Partition partition) {

@@ -14,6 +14,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +25,11 @@ import java.util.function.Consumer;
  * has the number of that partition plus one as the group id of its {@link PinnedCommand}.
  */
 final class CommitHandlers {
+
+    /**
+     * Keeps a reply to KGROUPS below the default frame limit, even if every character is escaped.
+     */
+    private static final int NAME_CHARS_MAX = 160_000;
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
@@ -73,6 +79,49 @@ final class CommitHandlers {
                                 }
                             });
         }
+    }
+
+    /** Answers KGROUPS on the coordinator of a partition of the offsets topic. */
+    void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
+        if (!OffsetsTopic.isOne(own.name())) {
+            request.answer()
+                    .accept(
+                            new Reply.Err(
+                                    ErrorCode.BAD_REQUEST,
+                                    "expected a partition of %s, got %s"
+                                            .formatted(OffsetsTopic.NAME, own.name())));
+            return;
+        }
+        forwarder.toLeader(
+                request,
+                own,
+                () ->
+                        forwarder.answer(
+                                request,
+                                offsets.log(own.partition()),
+                                log -> groupsReply(log.state().topicsByGroup(metadata.view()))));
+    }
+
+    private static Reply groupsReply(Map<String, List<String>> topicsByGroup) {
+        var groups = new JsonObject();
+        long chars = 0;
+        for (Map.Entry<String, List<String>> group : topicsByGroup.entrySet()) {
+            chars +=
+                    group.getKey().length()
+                            + 1
+                            + group.getValue().stream()
+                                    .mapToLong(topic -> topic.length() + 1)
+                                    .sum();
+            if (chars > NAME_CHARS_MAX) {
+                break;
+            }
+            groups.put(group.getKey(), group.getValue());
+        }
+        return new Reply.Json(
+                new JsonObject()
+                        .put("groups", groups)
+                        .put("omitted", topicsByGroup.size() - groups.size())
+                        .encode());
     }
 
     private boolean hasOffsetsTopic() {

@@ -95,6 +95,7 @@ final class RequestHandlers {
 
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
         on(RecordCommand.Commits.class, commits::commits);
+        on(RecordCommand.KafkaGroups.class, commits::groups);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =
@@ -106,6 +107,7 @@ final class RequestHandlers {
         on(Command.Peek.class, shared::peek);
         on(RecordCommand.Get.class, shared::getRecords);
         on(Command.Skip.class, shared::skip);
+        on(RecordCommand.SharedCursor.class, shared::position);
         on(Command.Wait.class, (topic, wait, request) -> longPolls.add(topic, wait, request));
 
         on(

@@ -6,6 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
@@ -62,6 +63,19 @@ final class SharedCursorHandlers {
     void getRecords(TopicMetadata topic, RecordCommand.Get get, RoutedRequest request) {
         var reader = new RecordReader(topic, request);
         ask(topic, request, SharedCursor.Read.records(get.maxEntries(), get.maxBytes(), reader));
+    }
+
+    void position(TopicMetadata topic, RecordCommand.SharedCursor shared, RoutedRequest request) {
+        forwarder.toLeader(
+                request,
+                topic,
+                () -> {
+                    TopicEntries entries = cursors.entries(StoredTopic.of(topic));
+                    forwarder.answer(
+                            request,
+                            entries.cursor(entries.term()),
+                            place -> new Reply.Place(place.segment(), place.offset()));
+                });
     }
 
     void skip(TopicMetadata topic, Command.Skip skip, RoutedRequest request) {
