@@ -49,6 +49,10 @@ final class StartFailure {
                             .formatted(read.getKey(), refused.getFile(), reasonOf(refused));
                 }
             }
+            if (refused instanceof AccessDeniedException) {
+                return "cannot use %s: permission denied; make the user '%s' the owner of the data directory (chown -R), or choose another --data-dir"
+                        .formatted(refused.getFile(), System.getProperty("user.name"));
+            }
             return "cannot use %s: %s; choose another --data-dir"
                     .formatted(refused.getFile(), reasonOf(refused));
         }

@@ -112,6 +112,7 @@ class ArchiveTest {
     @Test
     void whatAServerNeedsIsInside() throws IOException {
         assertThat(home.resolve("LICENSE")).isNotEmptyFile();
+        assertThat(home.resolve("deploy/compose/compose.yaml")).isNotEmptyFile();
         assertThat(home.resolve("licenses/THIRD-PARTY.txt")).isNotEmptyFile();
         assertThat(home.resolve("walrus.service")).content().contains("/walrus node --config");
         String containerFile = Files.readString(WalrusJar.path().resolveSibling("Containerfile"));
