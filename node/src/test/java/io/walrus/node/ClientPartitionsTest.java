@@ -78,6 +78,23 @@ class ClientPartitionsTest {
         app.close();
     }
 
+    @Test
+    void groupMovesInOnePartitionAndCursorIsDeletedInAll() {
+        await(client.setPartitions(topic, 2));
+        for (String partition : List.of(topic + "@0", topic + "@1")) {
+            await(client.put(partition, Buffer.buffer(partition)));
+            await(client.commit(partition, "typo", Place.FIRST));
+        }
+        await(client.group(topic, "g").create(new TopicGroupOptions()));
+
+        await(client.group(topic + "@0", "g").moveTo(new Place(1, 1)));
+        await(client.deleteCursor(topic, "typo"));
+
+        assertThat(await(client.group(topic, "g").state()).getLong("waiting")).isEqualTo(1);
+        assertThat(await(client.cursors(topic + "@0"))).isEmpty();
+        assertThat(await(client.cursors(topic + "@1"))).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void firstAppendsOfAClientAreRoutedByKeyInOrder(boolean isInProcess) {

@@ -24,6 +24,7 @@ final class PublicApi {
                     "io.walrus.wal.tool",
                     "io.walrus.client",
                     "io.walrus.client.bus",
+                    "io.walrus.client.micrometer",
                     "io.walrus.text",
                     "io.walrus.protocol",
                     "io.walrus.cli",

@@ -48,6 +48,7 @@ final class ModuleMap {
             protocol                :
             client                  : protocol text
             client.bus              : client protocol
+            client.micrometer       : client protocol
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
