@@ -30,6 +30,7 @@ final class MemberOptions {
                 .join(options.join())
                 .expectedCluster(folders.expectedCluster())
                 .bootstrap(options.join().isEmpty())
+                .foundsIfAllAreNew(options.bootstrap() && options.nodeId() == 1)
                 .replicationFactor(options.replicas())
                 .ackQuorum(options.replicas() / 2 + 1)
                 .proposalTimeoutMillis(Math.max(1, options.rpcTimeoutMillis() / PROPOSALS_PER_RPC))

@@ -22,6 +22,7 @@ public final class RaftMetadataOptions {
     private List<String> join = List.of();
     private String expectedCluster = "";
     private boolean bootstrap;
+    private boolean foundsIfAllAreNew;
     private boolean isAddressNew;
     private int replicationFactor = 1;
     private int ackQuorum = 1;
@@ -50,6 +51,7 @@ public final class RaftMetadataOptions {
         join = other.join;
         expectedCluster = other.expectedCluster;
         bootstrap = other.bootstrap;
+        foundsIfAllAreNew = other.foundsIfAllAreNew;
         isAddressNew = other.isAddressNew;
         replicationFactor = other.replicationFactor;
         ackQuorum = other.ackQuorum;
@@ -196,6 +198,19 @@ public final class RaftMetadataOptions {
      */
     public RaftMetadataOptions bootstrap(boolean value) {
         bootstrap = value;
+        return this;
+    }
+
+    public boolean foundsIfAllAreNew() {
+        return foundsIfAllAreNew;
+    }
+
+    /**
+     * Sets whether a member with an empty directory founds a new cluster if every address to join
+     * answers that it belongs to none. Set it on one member at most. The default is false.
+     */
+    public RaftMetadataOptions foundsIfAllAreNew(boolean value) {
+        foundsIfAllAreNew = value;
         return this;
     }
 

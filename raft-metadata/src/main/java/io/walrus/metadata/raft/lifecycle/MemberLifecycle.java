@@ -255,7 +255,7 @@ public final class MemberLifecycle {
                             port,
                             executor,
                             () -> closing,
-                            this::startJoining)
+                            this::startDiscovered)
                     .begin();
         }
     }
@@ -476,10 +476,10 @@ public final class MemberLifecycle {
                 identity.stage(), ready.isDone(), published.view(), members);
     }
 
-    private void startJoining(String clusterId, String raftName) {
+    private void startDiscovered(String clusterId, String raftName, StoreIdentity.Stage stage) {
         try {
             StartChecks.checkCluster(clusterId, options);
-            startMember(newIdentity(clusterId, raftName, StoreIdentity.Stage.JOINING));
+            startMember(newIdentity(clusterId, raftName, stage));
         } catch (RuntimeException e) {
             // What failed may have been told while it started, when nothing could be stopped yet.
             failure.completeExceptionally(e);

@@ -3,6 +3,7 @@ package io.walrus.metadata.raft.membership;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.replication.SingleThreadExecutor;
+import io.walrus.metadata.raft.storage.StoreIdentity.Stage;
 import io.walrus.metadata.raft.transport.HostPort;
 import io.walrus.metadata.raft.transport.MemberPort;
 import io.walrus.metadata.raft.transport.PortException;
@@ -10,12 +11,16 @@ import io.walrus.metadata.raft.transport.PortFrame;
 import io.walrus.metadata.raft.transport.PortMessages;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
 /**
  * Asks the members that a new node was told to join, one after the other, which cluster they are in
  * and under which name the node may join it, until one answers.
+ *
+ * <p>A node that {@linkplain RaftMetadataOptions#foundsIfAllAreNew may found the cluster} does so
+ * once every address in a row has answered that it belongs to none. Silence does not count, because
+ * a node that is down may hold the cluster.
  *
  * <p>Runs on the member's own thread.
  */
@@ -34,15 +39,18 @@ public final class ClusterDiscovery {
     private final MemberPort port;
     private final SingleThreadExecutor executor;
     private final BooleanSupplier isClosing;
-    private final BiConsumer<String, String> found;
+    private final Found found;
     private final MetadataCodec codec = new MetadataCodec();
     private int next;
+    private int answersWithoutCluster;
     private boolean isOver;
     private String lastFailure = "no answer yet";
 
-    /**
-     * @param found told the cluster's id and this member's name in it, on a thread of its own, once
-     */
+    /** Receives the outcome once, on a thread of its own. */
+    public interface Found {
+        void accept(String clusterId, String raftName, Stage stage);
+    }
+
     public ClusterDiscovery(
             RaftMetadataOptions options,
             String storeId,
@@ -50,7 +58,7 @@ public final class ClusterDiscovery {
             MemberPort port,
             SingleThreadExecutor executor,
             BooleanSupplier isClosing,
-            BiConsumer<String, String> found) {
+            Found found) {
         this.options = options;
         this.storeId = storeId;
         this.address = address;
@@ -91,6 +99,18 @@ public final class ClusterDiscovery {
     }
 
     private void askName(String asked, PortFrame reply, Throwable why) {
+        boolean hasNoCluster = why instanceof PortException said && said.isFromNodeWithoutCluster();
+        answersWithoutCluster = hasNoCluster ? answersWithoutCluster + 1 : 0;
+        boolean mayFound = options.foundsIfAllAreNew() && options.expectedCluster().isEmpty();
+        if (mayFound && answersWithoutCluster == options.join().size()) {
+            finish(UUID.randomUUID().toString(), address, Stage.FOUNDING);
+            return;
+        }
+        if (mayFound && hasNoCluster) {
+            // The warning must keep naming the node that holds the others up.
+            executor.later(ASK_EVERY_MILLIS, this::askNext);
+            return;
+        }
         if (why != null) {
             askAgain(why);
             return;
@@ -118,16 +138,20 @@ public final class ClusterDiscovery {
             askAgain(why);
             return;
         }
-        isOver = true;
         boolean isFree =
                 isOldMember
                         || codec.decode("name", PortMessages.NameReply.class, reply.body())
                                 .isFree();
         String raftName =
                 isFree ? address : new HostPort(storeId, HostPort.parse(address).port()).toString();
+        finish(clusterId, raftName, Stage.JOINING);
+    }
+
+    private void finish(String clusterId, String raftName, Stage stage) {
+        isOver = true;
         Thread starter =
                 new Thread(
-                        () -> found.accept(clusterId, raftName),
+                        () -> found.accept(clusterId, raftName, stage),
                         "metadata-" + options.nodeId() + "-start");
         starter.setDaemon(true);
         starter.start();

@@ -6,6 +6,13 @@ package io.walrus.metadata.raft.transport;
  */
 public final class PortException extends Exception {
     private static final long serialVersionUID = 1L;
+
+    /**
+     * The refusal that a node without a cluster sends to another one. Callers match on it, so it
+     * must not change.
+     */
+    static final String NO_CLUSTER = "that node has not joined a cluster yet";
+
     private final Kind kind;
 
     /** How a call failed. */
@@ -31,5 +38,13 @@ public final class PortException extends Exception {
 
     public boolean mayHaveHappened() {
         return kind == Kind.NO_ANSWER;
+    }
+
+    /**
+     * Returns whether the other node accepted the secret and answered that it belongs to no
+     * cluster.
+     */
+    public boolean isFromNodeWithoutCluster() {
+        return String.valueOf(getMessage()).endsWith(NO_CLUSTER);
     }
 }

@@ -113,6 +113,10 @@ final class PortSession {
     /** A former member stops only on a proved answer. Earlier releases just log the refusal. */
     private void refuseStranger(PortFrame frame, Hello hello) {
         String own = policy.self().clusterId();
+        if (own.isEmpty() && hello.clusterId().isEmpty()) {
+            refuse(frame.callId(), PortException.NO_CLUSTER);
+            return;
+        }
         if (!ClusterIds.replaces(own, hello.clusterId())) {
             refuse(frame.callId(), "expected cluster " + own + ", found " + hello.clusterId());
             return;
