@@ -6,7 +6,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
-import io.walrus.client.WalrusClient;
 import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
@@ -260,10 +259,18 @@ final class NodeWiring {
         return deploy(local, ThreadingModel.EVENT_LOOP).mapEmpty();
     }
 
-    /** A client that needs no connection; null as long as the node has not started. */
-    WalrusClient client() {
+    /** A transport that needs no connection; null as long as the node has not started. */
+    LocalTransport localTransport() {
         LocalVerticle open = local;
-        return open == null ? null : WalrusClient.over(vertx, new LocalTransport(open.open()));
+        return open == null ? null : new LocalTransport(open.open());
+    }
+
+    NodeConsole console() {
+        return console;
+    }
+
+    Vertx vertx() {
+        return vertx;
     }
 
     /**

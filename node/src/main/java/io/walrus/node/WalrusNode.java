@@ -186,13 +186,13 @@ public final class WalrusNode {
      * @throws IllegalStateException if {@link #start} has not completed, or the node has stopped
      */
     public WalrusClient client() {
-        WalrusClient client = life.get() == Life.STARTED ? wiring.client() : null;
-        if (client == null) {
+        LocalTransport local = life.get() == Life.STARTED ? wiring.localTransport() : null;
+        if (local == null) {
             throw new IllegalStateException(
                     "node %d is not running; call client() after start() has completed and before stop()"
                             .formatted(options.nodeId()));
         }
-        return client;
+        return WalrusClient.over(wiring.vertx(), local);
     }
 
     /**
