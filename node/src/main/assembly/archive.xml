@@ -27,8 +27,15 @@
       <outputDirectory />
       <excludes>
         <exclude>Containerfile</exclude>
+        <exclude>deploy/**</exclude>
       </excludes>
       <filtered>true</filtered>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <!-- Not filtered, because Compose, Kubernetes and Grafana have their own placeholders. -->
+    <fileSet>
+      <directory>src/main/archive/deploy</directory>
+      <outputDirectory>deploy</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

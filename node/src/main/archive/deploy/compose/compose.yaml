@@ -1,0 +1,79 @@
+# Three Walrus nodes on one machine. Build the image localhost/walrus first, and then run in this directory:
+#
+#   echo "WALRUS_CLUSTER_SECRET=$(openssl rand -hex 32)" > .env
+#   docker compose up --detach --wait
+#   docker compose exec walrus1 walrus cluster health
+#
+# The ports are published on the loopback address only, because the nodes use neither tokens nor TLS.
+name: walrus
+
+x-node: &node
+  image: localhost/walrus
+  command: [node]
+  restart: unless-stopped
+  stop_grace_period: 30s
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  ulimits:
+    nofile: 65536
+  healthcheck:
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/127.0.0.1/9100 && printf 'GET /health/ready HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
+    interval: 5s
+    timeout: 3s
+    start_period: 5m
+
+x-environment: &environment
+  WALRUS_CLUSTER_SECRET: ${WALRUS_CLUSTER_SECRET:?set it in the file .env, for example to the output of openssl rand -hex 32}
+  # Node 1 creates the cluster only if all of these nodes report that they belong to none.
+  WALRUS_JOIN: walrus1:6000,walrus2:6000,walrus3:6000
+  WALRUS_BOOTSTRAP: "true"
+  WALRUS_DATA_DIR: /data
+  WALRUS_CLIENT_HOST: 0.0.0.0
+  WALRUS_RAFT_HOST: 0.0.0.0
+  WALRUS_HTTP_HOST: 0.0.0.0
+  WALRUS_HTTP_PORT: "9100"
+  WALRUS_KAFKA_PORT: "9092"
+
+# WALRUS_KAFKA_ADVERTISE is set for Kafka clients on the host. For clients in other containers, use walrus1:9092 and so on.
+services:
+  walrus1:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_NODE_ID: "1"
+      WALRUS_RAFT_ADVERTISE_HOST: walrus1
+      WALRUS_CLIENT_ADVERTISE: walrus1:8080
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9092
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9092:9092", "127.0.0.1:9100:9100"]
+    volumes: ["data1:/data"]
+
+  walrus2:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_NODE_ID: "2"
+      WALRUS_RAFT_ADVERTISE_HOST: walrus2
+      WALRUS_CLIENT_ADVERTISE: walrus2:8080
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9093
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9093:9092", "127.0.0.1:9101:9100"]
+    volumes: ["data2:/data"]
+
+  walrus3:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_NODE_ID: "3"
+      WALRUS_RAFT_ADVERTISE_HOST: walrus3
+      WALRUS_CLIENT_ADVERTISE: walrus3:8080
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9094
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9094:9092", "127.0.0.1:9102:9100"]
+    volumes: ["data3:/data"]
+
+volumes:
+  data1:
+  data2:
+  data3:

@@ -1,0 +1,193 @@
+# Unit tests of the alert rules: promtool test rules walrus-alerts-test.yml
+# In each test, node 1 is healthy and node 2 is not.
+rule_files: [walrus-alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="walrus",instance="n1"}', values: 1+0x90}
+      - {series: 'up{job="walrus",instance="n2"}', values: 0+0x90}
+    alert_rule_test:
+      - alertname: WalrusTargetDown
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: "walrus", instance: "n2"}
+            exp_annotations:
+              summary: "Prometheus cannot scrape n2. The node is down or unreachable."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_storage_failed{node="1"}', values: 0+0x90}
+      - {series: 'walrus_storage_failed{node="2"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusStorageFailed
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "Node 2 acknowledges nothing. Fix its disk and restart it."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_lease_left_seconds{node="1"}', values: 1+0x90}
+      - {series: 'walrus_lease_left_seconds{node="2"}', values: 0+0x90}
+    alert_rule_test:
+      - alertname: WalrusNoLease
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "Node 2 cannot write, because its heartbeats do not reach the metadata leader."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_raft_leader{node="1"}', values: 3+0x90}
+      - {series: 'walrus_raft_leader{node="2"}', values: 0+0x90}
+    alert_rule_test:
+      - alertname: WalrusNoMetadataLeader
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "Node 2 sees no majority. Topics cannot be created or rolled over."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_nodes_live{node="1"}', values: 3+0x90}
+      - {series: 'walrus_nodes_live{node="2"}', values: 2+0x90}
+    alert_rule_test:
+      - alertname: WalrusNodeDown
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "A node is down. 'walrus cluster health' shows which one."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_clock_skew_seconds{node="1"}', values: 1+0x90}
+      - {series: 'walrus_clock_skew_seconds{node="2"}', values: -3+0x90}
+    alert_rule_test:
+      - alertname: WalrusClockSkew
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Node 2 has a wrong clock, which delays retention. Check its time synchronization."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_segments_stalled{node="1"}', values: 0+0x90}
+      - {series: 'walrus_segments_stalled{node="2"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusSegmentStalled
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "A topic or a replica repair is stuck on node 2. 'walrus cluster health' and the log name the segment and the cause."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_segments_underreplicated{node="1"}', values: 0+0x40 4+0x50}
+      - {series: 'walrus_segments_underreplicated{node="2"}', values: 4+0x90}
+    alert_rule_test:
+      - alertname: WalrusReplicasMissing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Missing replicas are not being copied. There are too few nodes, or a disk is full."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_segments_lost{node="1"}', values: 0+0x90}
+      - {series: 'walrus_segments_lost{node="2"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusSegmentsLost
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "Entries are lost unless a removed node returns."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_recovery_damaged{node="1"}', values: 0+0x90}
+      - {series: 'walrus_recovery_damaged{node="2"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusDamagedEntries
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Node 2 cannot read an entry. 'walrus wal verify' locates the damage."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_disk_free_bytes{node="1"}', values: 20e9+0x90}
+      - {series: 'walrus_disk_free_bytes{node="2"}', values: 9e9+0x90}
+    alert_rule_test:
+      - alertname: WalrusDiskLow
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "Node 2 will soon refuse appends with STORAGE_FULL. Set a retention limit or add a node."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_sync_seconds_sum{node="1"}', values: 0+1x90}
+      - {series: 'walrus_sync_seconds_sum{node="2"}', values: 0+10x90}
+      - {series: 'walrus_sync_seconds_count{node="1"}', values: 0+100x90}
+      - {series: 'walrus_sync_seconds_count{node="2"}', values: 0+100x90}
+    alert_rule_test:
+      - alertname: WalrusSlowDisk
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Node 2 syncs slowly, which delays every durable acknowledgement."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_cursor_lag{node="1",topic="orders",cursor="audit"}', values: 90000-100x90}
+      - {series: 'walrus_cursor_lag{node="2",topic="orders",cursor="audit"}', values: 20000+100x90}
+    alert_rule_test:
+      - alertname: WalrusCursorLagGrowing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", topic: "orders", cursor: "audit"}
+            exp_annotations:
+              summary: "Cursor audit of topic orders is slower than the producers."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_group_oldest_age_seconds{node="1",topic="orders",group="billing"}', values: 5+0x90}
+      - {series: 'walrus_group_oldest_age_seconds{node="2",topic="orders",group="billing"}', values: 0+60x90}
+    alert_rule_test:
+      - alertname: WalrusGroupBehind
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", topic: "orders", group: "billing"}
+            exp_annotations:
+              summary: "Group billing of topic orders has too few workers, or they are down."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_kafka_group_lag{node="1",topic="orders",group="billing"}', values: 0+10x90}
+      - {series: 'walrus_kafka_group_lag{node="2",topic="orders",group="billing"}', values: 20000+100x90}
+    alert_rule_test:
+      - alertname: WalrusKafkaLagGrowing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", topic: "orders", group: "billing"}
+            exp_annotations:
+              summary: "Kafka consumer group billing is slower than the producers of topic orders."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_group_dead_letters{node="1",topic="orders",group="billing"}', values: 0+0x90}
+      - {series: 'walrus_group_dead_letters{node="2",topic="orders",group="billing"}', values: 2+0x90}
+    alert_rule_test:
+      - alertname: WalrusDeadLetters
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", topic: "orders", group: "billing"}
+            exp_annotations:
+              summary: "Group billing of topic orders has entries that reached the delivery limit. 'walrus group redrive' delivers them again."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_forwarded_entries_total{node="1"}', values: 0+60000x90}
+      - {series: 'walrus_forwarded_entries_total{node="2"}', values: 0+900000x90}
+    alert_rule_test:
+      - alertname: WalrusHeavyForwarding
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: info, node: "2"}
+            exp_annotations:
+              summary: "Clients are writing to node 2, which does not lead their topics."

@@ -1,0 +1,100 @@
+# Alert rules for Walrus. The thresholds are starting points; adjust them to your cluster's disks and traffic.
+# WalrusTargetDown expects the scrape job to be named walrus.
+groups:
+  - name: walrus
+    rules:
+      - alert: WalrusTargetDown
+        expr: up{job="walrus"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}. The node is down or unreachable."
+      - alert: WalrusStorageFailed
+        expr: walrus_storage_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} acknowledges nothing. Fix its disk and restart it."
+      - alert: WalrusNoLease
+        expr: walrus_lease_left_seconds == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} cannot write, because its heartbeats do not reach the metadata leader."
+      - alert: WalrusNoMetadataLeader
+        expr: walrus_raft_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} sees no majority. Topics cannot be created or rolled over."
+      - alert: WalrusNodeDown
+        expr: walrus_nodes_live < 3   # the size of your cluster
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is down. 'walrus cluster health' shows which one."
+      - alert: WalrusClockSkew
+        expr: abs(walrus_clock_skew_seconds) > 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} has a wrong clock, which delays retention. Check its time synchronization."
+      - alert: WalrusSegmentStalled
+        expr: walrus_segments_stalled > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A topic or a replica repair is stuck on node {{ $labels.node }}. 'walrus cluster health' and the log name the segment and the cause."
+      - alert: WalrusReplicasMissing
+        expr: walrus_segments_underreplicated > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Missing replicas are not being copied. There are too few nodes, or a disk is full."
+      - alert: WalrusSegmentsLost
+        expr: walrus_segments_lost > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Entries are lost unless a removed node returns."
+      - alert: WalrusDamagedEntries
+        expr: walrus_recovery_damaged > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} cannot read an entry. 'walrus wal verify' locates the damage."
+      - alert: WalrusDiskLow
+        expr: walrus_disk_free_bytes < 10e9
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} will soon refuse appends with STORAGE_FULL. Set a retention limit or add a node."
+      - alert: WalrusSlowDisk
+        expr: rate(walrus_sync_seconds_sum[5m]) / rate(walrus_sync_seconds_count[5m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} syncs slowly, which delays every durable acknowledgement."
+      - alert: WalrusCursorLagGrowing
+        expr: deriv(walrus_cursor_lag[10m]) > 0 and walrus_cursor_lag > 10000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cursor {{ $labels.cursor }} of topic {{ $labels.topic }} is slower than the producers."
+      - alert: WalrusGroupBehind
+        expr: walrus_group_oldest_age_seconds > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of topic {{ $labels.topic }} has too few workers, or they are down."
+      - alert: WalrusKafkaLagGrowing
+        expr: deriv(walrus_kafka_group_lag[10m]) > 0 and walrus_kafka_group_lag > 10000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Kafka consumer group {{ $labels.group }} is slower than the producers of topic {{ $labels.topic }}."
+      - alert: WalrusDeadLetters
+        expr: walrus_group_dead_letters > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of topic {{ $labels.topic }} has entries that reached the delivery limit. 'walrus group redrive' delivers them again."
+      - alert: WalrusHeavyForwarding
+        expr: rate(walrus_forwarded_entries_total[5m]) > 10000
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "Clients are writing to node {{ $labels.node }}, which does not lead their topics."
