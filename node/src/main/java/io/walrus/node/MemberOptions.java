@@ -14,11 +14,16 @@ final class MemberOptions {
     /**
      * @param clientPort the port that the node has reserved for clients
      */
-    static RaftMetadataOptions of(NodeOptions options, NodeFolders folders, int clientPort) {
+    static RaftMetadataOptions of(
+            NodeOptions options, NodeFolders folders, int clientPort, PortTls tls) {
         var toOthers = Advertised.parse("raft", options.raftAdvertiseHost(), false);
         var toClients = Advertised.parse("client", options.clientAdvertise(), true);
-        return new RaftMetadataOptions()
-                .nodeId(options.nodeId())
+        var member = new RaftMetadataOptions();
+        if (!options.tlsCert().isEmpty() && !options.raftTls().equals("off")) {
+            member.tls(tls::forServer, tls::forPeers)
+                    .tlsRequired(options.raftTls().equals("required"));
+        }
+        return member.nodeId(options.nodeId())
                 .dataDir(folders.metadata())
                 .raftHost(options.raftHost())
                 .raftPort(options.raftPort())

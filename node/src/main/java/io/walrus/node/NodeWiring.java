@@ -319,7 +319,7 @@ final class NodeWiring {
             return Future.failedFuture(stoppedEarly());
         }
         RaftMetadataOptions raft =
-                MemberOptions.of(options, folders, clientPort)
+                MemberOptions.of(options, folders, clientPort, tls)
                         .addressNew(isAddressNew)
                         .nanoClock(clockNanos);
         starting =

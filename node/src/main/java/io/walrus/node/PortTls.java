@@ -5,13 +5,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.tls.TlsFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The TLS options of the client port and the HTTP port. Certificates are read again when their
- * files change, without a restart.
+ * The TLS options of all of a node's ports. Certificates are read again when their files change,
+ * without a restart.
  */
 final class PortTls {
 
@@ -33,9 +34,22 @@ final class PortTls {
                                         new WatchedFiles<>(
                                                 vertx,
                                                 files.all(),
-                                                () -> new Read(files.forServer(), files.forPeers()),
+                                                () -> read(vertx, files),
                                                 this::take))
                         .orElse(null);
+    }
+
+    /** The key is parsed here, because new Raft and peer connections use the result unchecked. */
+    private static Read read(Vertx vertx, TlsFiles files) throws IOException {
+        var read = new Read(files.forServer(), files.forPeers());
+        try {
+            read.server().getKeyCertOptions().getKeyManagerFactory(vertx);
+        } catch (Exception unusable) {
+            throw new IOException(
+                    files.key() + ": cannot use this private key: " + unusable.getMessage(),
+                    unusable);
+        }
+        return read;
     }
 
     private static Optional<TlsFiles> filesOf(NodeOptions options) {

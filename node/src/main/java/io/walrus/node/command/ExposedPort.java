@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
 
-/** Warns of a client port or Kafka port that other machines reach without tokens or TLS. */
+/** Warns of a port that other machines reach without tokens or TLS. */
 final class ExposedPort {
 
     private ExposedPort() {}
@@ -18,6 +18,23 @@ final class ExposedPort {
     /** As {@link #warning}, for the Kafka port. */
     static Optional<String> kafkaWarning(NodeOptions options) {
         return warning(options, "Kafka", kafkaHost(options), options.kafkaPort());
+    }
+
+    /** One line; empty if only this machine reaches the Raft port, or it requires TLS. */
+    static Optional<String> raftWarning(NodeOptions options) {
+        if (options.raftTls().equals("required") || isLoopback(options.raftHost())) {
+            return Optional.empty();
+        }
+        String what;
+        if (options.tlsCert().isEmpty()) {
+            what = "metadata is sent unencrypted; use --tls-cert to enable TLS";
+        } else if (options.raftTls().equals("off")) {
+            what = "metadata is sent unencrypted; use --raft-tls optional to enable TLS";
+        } else {
+            what =
+                    "it also accepts unencrypted connections; use --raft-tls required once 'walrus cluster nodes' shows TLS for every node";
+        }
+        return Optional.of("the Raft port is open on " + options.raftHost() + ": " + what);
     }
 
     static String kafkaHost(NodeOptions options) {

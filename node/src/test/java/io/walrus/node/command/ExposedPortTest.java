@@ -54,6 +54,28 @@ class ExposedPortTest {
     }
 
     @Test
+    void openRaftPortIsReportedUntilItRequiresTls() {
+        NodeOptions plain =
+                NodeOptions.DEFAULTS.with(
+                        draft -> {
+                            draft.raftHost = "0.0.0.0";
+                            draft.raftAdvertiseHost = "node1";
+                            draft.clusterSecret = "a secret of some length";
+                        });
+        NodeOptions optional = plain.with(ExposedPortTest::withTls);
+
+        assertThat(ExposedPort.raftWarning(NodeOptions.DEFAULTS)).isEmpty();
+        assertThat(ExposedPort.raftWarning(plain).orElseThrow()).contains("0.0.0.0", "--tls-cert");
+        assertThat(
+                        ExposedPort.raftWarning(optional.with(draft -> draft.raftTls = "off"))
+                                .orElseThrow())
+                .contains("--raft-tls optional");
+        assertThat(ExposedPort.raftWarning(optional).orElseThrow()).contains("--raft-tls required");
+        assertThat(ExposedPort.raftWarning(optional.with(draft -> draft.raftTls = "required")))
+                .isEmpty();
+    }
+
+    @Test
     void tlsWithoutTokensIsReportedAsOpen() {
         assertThat(ExposedPort.warning(open(ExposedPortTest::withTls)))
                 .hasValueSatisfying(

@@ -1,10 +1,15 @@
 package io.walrus.metadata.raft;
 
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.FeatureLevel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one member. {@link RaftMetadata#start} reads them once, so later changes have no
@@ -34,6 +39,9 @@ public final class RaftMetadataOptions {
     private long snapshotEveryEntries = 10_000;
     private String sharedSecret = "";
     private boolean allowInsecure;
+    private @Nullable Supplier<ServerSSLOptions> serverTls;
+    private @Nullable Supplier<ClientSSLOptions> clientTls;
+    private boolean tlsRequired;
     private LongSupplier nanoClock = System::nanoTime;
     private int featureLevel = FeatureLevel.NEWEST;
 
@@ -63,6 +71,9 @@ public final class RaftMetadataOptions {
         snapshotEveryEntries = other.snapshotEveryEntries;
         sharedSecret = other.sharedSecret;
         allowInsecure = other.allowInsecure;
+        serverTls = other.serverTls;
+        clientTls = other.clientTls;
+        tlsRequired = other.tlsRequired;
         nanoClock = other.nanoClock;
         featureLevel = other.featureLevel;
     }
@@ -355,6 +366,39 @@ public final class RaftMetadataOptions {
      */
     public RaftMetadataOptions allowInsecure(boolean value) {
         allowInsecure = value;
+        return this;
+    }
+
+    public Optional<Supplier<ServerSSLOptions>> serverTls() {
+        return Optional.ofNullable(serverTls);
+    }
+
+    public Optional<Supplier<ClientSSLOptions>> clientTls() {
+        return Optional.ofNullable(clientTls);
+    }
+
+    /**
+     * Encrypts the connections with all members that offer TLS too. By default, TLS is off. The
+     * suppliers are called for every new connection and must not block. They must return the same
+     * instance until the certificates change.
+     */
+    public RaftMetadataOptions tls(
+            Supplier<ServerSSLOptions> server, Supplier<ClientSSLOptions> client) {
+        serverTls = Objects.requireNonNull(server);
+        clientTls = Objects.requireNonNull(client);
+        return this;
+    }
+
+    public boolean tlsRequired() {
+        return tlsRequired;
+    }
+
+    /**
+     * Sets whether connections without {@linkplain #tls TLS} are refused. By default, the member
+     * uses plain text with members that do not offer TLS or whose handshake fails.
+     */
+    public RaftMetadataOptions tlsRequired(boolean value) {
+        tlsRequired = value;
         return this;
     }
 

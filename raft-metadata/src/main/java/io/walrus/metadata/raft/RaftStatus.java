@@ -20,6 +20,8 @@ import java.util.TreeMap;
  *     leader, by node id; includes the leader
  * @param featureLevels the {@link io.walrus.metadata.FeatureLevel} that each node has advertised,
  *     by node id; omits nodes that have never contacted this one
+ * @param encrypted whether all Raft connections between this node and each other node use TLS, by
+ *     node id; omits nodes that are not connected, and is empty if this node does not use TLS
  */
 public record RaftStatus(
         int nodeId,
@@ -31,7 +33,34 @@ public record RaftStatus(
         SortedSet<Integer> voters,
         SortedSet<Integer> learners,
         SortedMap<Integer, Long> replicatedIndex,
-        SortedMap<Integer, Integer> featureLevels) {
+        SortedMap<Integer, Integer> featureLevels,
+        SortedMap<Integer, Boolean> encrypted) {
+
+    /** Creates the status of a node that does not use TLS. */
+    public RaftStatus(
+            int nodeId,
+            String role,
+            long term,
+            int leader,
+            long lastLogIndex,
+            long lastAppliedIndex,
+            SortedSet<Integer> voters,
+            SortedSet<Integer> learners,
+            SortedMap<Integer, Long> replicatedIndex,
+            SortedMap<Integer, Integer> featureLevels) {
+        this(
+                nodeId,
+                role,
+                term,
+                leader,
+                lastLogIndex,
+                lastAppliedIndex,
+                voters,
+                learners,
+                replicatedIndex,
+                featureLevels,
+                new TreeMap<>());
+    }
 
     /** Creates a status without feature levels. */
     public RaftStatus(

@@ -9,6 +9,7 @@ import io.walrus.metadata.raft.transport.Hello;
 import io.walrus.metadata.raft.transport.MemberPolicy;
 import io.walrus.metadata.raft.transport.MemberPort;
 import io.walrus.metadata.raft.transport.PortNames;
+import io.walrus.metadata.raft.transport.PortSecurity;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -38,7 +39,7 @@ final class RepeatedHelloTest {
                 new MemberPort(
                         members.vertx,
                         new Policy(),
-                        members.options(9).sharedSecret(),
+                        PortSecurity.plain(members.options(9).sharedSecret()),
                         threads.owner().timer(),
                         threads.work(),
                         WAIT_MILLIS);

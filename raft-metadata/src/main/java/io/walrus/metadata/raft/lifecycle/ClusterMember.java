@@ -52,6 +52,7 @@ import java.util.function.Supplier;
 public final class ClusterMember {
     private static final System.Logger LOG = System.getLogger(ClusterMember.class.getName());
     private static final long SNAPSHOT_RETRY_MILLIS = 10_000;
+    private static final int TICKS_PER_TLS_CHECK = 10;
 
     /** A snapshot takes longer with more topics, so each this many add one interval between two. */
     private static final int TOPICS_PER_SNAPSHOT_INTERVAL = 20_000;
@@ -66,7 +67,7 @@ public final class ClusterMember {
     private final DrainRequest drainRequest;
     private final RaftMetadataOptions options;
     private final SingleThreadExecutor executor;
-    private final MemberPort port;
+    final MemberPort port;
     private final PublishedView published;
     private final Heartbeats heartbeats;
     private final MetadataStateMachine stateMachine;
@@ -79,6 +80,7 @@ public final class ClusterMember {
     private final PendingRequests pending;
     private final CatchUps catchUps;
     private boolean snapshotUnderWay;
+    private long ticks;
 
     ClusterMember(
             StoreIdentity identity,
@@ -237,6 +239,15 @@ public final class ClusterMember {
         drainRequest.tick();
         snapshotIfDue();
         stepDownIfDiskIsFull();
+        if (++ticks % TICKS_PER_TLS_CHECK == 0) {
+            port.checkTls(this::otherMembers);
+        }
+    }
+
+    private List<String> otherMembers() {
+        return raftNode.configured().stream()
+                .filter(name -> !name.equals(raftNode.name()))
+                .toList();
     }
 
     /** Any thread; completes when the cluster has agreed, and not at all if this member stops. */

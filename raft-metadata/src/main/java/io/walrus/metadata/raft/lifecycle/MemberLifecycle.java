@@ -109,7 +109,7 @@ public final class MemberLifecycle {
                                 caller -> whenStarted(() -> judge(caller)),
                                 (hello, finding) -> whenStarted(() -> outdated(hello, finding)),
                                 successor -> whenStarted(() -> replaced(successor))),
-                        options.sharedSecret(),
+                        PortBinding.security(options),
                         executor.timer(),
                         threads.work(),
                         CONNECT_MILLIS_MAX);

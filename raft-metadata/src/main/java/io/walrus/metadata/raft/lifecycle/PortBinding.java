@@ -6,13 +6,14 @@ import io.walrus.metadata.raft.storage.StoreIdentity;
 import io.walrus.metadata.raft.transport.FreePort;
 import io.walrus.metadata.raft.transport.HostPort;
 import io.walrus.metadata.raft.transport.MemberPort;
+import io.walrus.metadata.raft.transport.PortSecurity;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Chooses where a member listens, and where the others reach it. */
+/** Chooses where a member listens, where the others reach it, and how its port is protected. */
 final class PortBinding {
     private PortBinding() {}
 
@@ -26,6 +27,18 @@ final class PortBinding {
             wanted = HostPort.parse(known.get().raftAddress()).port();
         }
         return listen(port, options, wanted == 0 ? freePort(options) : wanted);
+    }
+
+    static PortSecurity security(RaftMetadataOptions options) {
+        return new PortSecurity(
+                options.sharedSecret(),
+                options.serverTls()
+                        .map(
+                                server ->
+                                        new PortSecurity.Tls(
+                                                server,
+                                                options.clientTls().orElseThrow(),
+                                                options.tlsRequired())));
     }
 
     static String advertised(RaftMetadataOptions options, int boundPort) {

@@ -30,6 +30,10 @@ final class StartChecks {
                             + options.heartbeatMillis()
                             + " ms");
         }
+        if (options.tlsRequired() && options.serverTls().isEmpty()) {
+            throw new MetadataStartException(
+                    "TLS is required on the metadata port, but no certificate is set");
+        }
         for (String address : options.join()) {
             try {
                 HostPort.parse(address);

@@ -35,7 +35,8 @@ public final class StatusReader {
                 nodesAt(view, voters),
                 nodesAt(view, learners),
                 new TreeMap<>(standing.replicatedIndex()),
-                featureLevels(member, view));
+                featureLevels(member, view),
+                member.port.encryptionByNode());
     }
 
     private static SortedMap<Integer, Integer> featureLevels(

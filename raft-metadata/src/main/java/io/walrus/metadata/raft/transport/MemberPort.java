@@ -9,13 +9,17 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.FeatureLevel;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,7 +27,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The metadata port: one server on one address, and one connection to each other member.
@@ -39,7 +45,7 @@ public final class MemberPort {
     private final PortLoop loop;
 
     private final MemberPolicy policy;
-    private final String secret;
+    private final PortSecurity security;
     private final ScheduledExecutorService timer;
     private final Executor work;
     private final long connectTimeoutMillis;
@@ -53,16 +59,18 @@ public final class MemberPort {
     private final Set<PortSession> sessions = ConcurrentHashMap.newKeySet();
     private final List<Consumer<String>> openListeners = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
+    private volatile Optional<ServerSSLOptions> certificates;
 
     public MemberPort(
             Vertx vertx,
             MemberPolicy policy,
-            String secret,
+            PortSecurity security,
             ScheduledExecutorService timer,
             Executor work,
             int connectTimeoutMillis) {
         this.policy = policy;
-        this.secret = secret;
+        this.security = security;
+        this.certificates = currentCertificates();
         this.timer = timer;
         this.work = work;
         this.connectTimeoutMillis = connectTimeoutMillis;
@@ -181,6 +189,43 @@ public final class MemberPort {
         return sessions.stream().anyMatch(session -> !session.isGreeted());
     }
 
+    /**
+     * If this member uses TLS, connects to the given members, so that a certificate problem shows
+     * before an election needs the connection. Plain connections are opened again after the
+     * certificates have changed. Call it about once a second, from one thread.
+     */
+    public void checkTls(Supplier<List<String>> raftNames) {
+        if (security.tls().isEmpty()) {
+            return;
+        }
+        Optional<ServerSSLOptions> current = currentCertificates();
+        if (!current.equals(certificates)) {
+            certificates = current;
+            links.values().forEach(PeerConnection::resetIfPlain);
+            sessions.forEach(PortSession::closeIfPlain);
+        }
+        raftNames.get().forEach(this::isMemberUsable);
+    }
+
+    private Optional<ServerSSLOptions> currentCertificates() {
+        return security.tls().map(tls -> tls.server().get());
+    }
+
+    /**
+     * Returns, for each connected node, whether all connections with it are encrypted. The map is
+     * empty if this member does not use TLS.
+     */
+    public SortedMap<Integer, Boolean> encryptionByNode() {
+        SortedMap<Integer, Boolean> byNode = new TreeMap<>();
+        if (security.tls().isPresent()) {
+            BiConsumer<Integer, Boolean> add =
+                    (nodeId, isEncrypted) -> byNode.merge(nodeId, isEncrypted, Boolean::logicalAnd);
+            links.values().forEach(link -> link.describe(add));
+            sessions.forEach(session -> session.describe(add));
+        }
+        return byNode;
+    }
+
     /** Closes server and connections; completes when the port is free again. */
     public Future<Void> close() {
         closed = true;
@@ -204,7 +249,7 @@ public final class MemberPort {
                 place.port(),
                 this::connect,
                 policy,
-                secret,
+                security,
                 this::challenge,
                 timer,
                 this::answer,
@@ -233,7 +278,8 @@ public final class MemberPort {
             socket.close();
             return;
         }
-        PortSession session = new PortSession(socket, policy, secret, challenge(), this::dispatch);
+        PortSession session =
+                new PortSession(socket, policy, security, challenge(), this::dispatch);
         sessions.add(session);
         socket.closeHandler(gone -> sessions.remove(session));
         session.start();

@@ -11,12 +11,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -32,11 +34,15 @@ public final class PeerConnection {
     private static final int PENDING_MAX = 10_000;
     private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Handshakes are expensive, and a wrong certificate is not replaced quickly. */
+    private static final long TLS_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final String host;
     private final int port;
     private final Connector connector;
     private final MemberPolicy policy;
-    private final String secret;
+    private final PortSecurity security;
+    private final TlsNegotiation negotiation;
     private final Supplier<String> challenges;
     private final ScheduledExecutorService timer;
     private final Executor work;
@@ -102,6 +108,12 @@ public final class PeerConnection {
         private String challenged = "";
         private NetSocket socket;
         private boolean greeted;
+        private boolean hasAskedForTls;
+
+        /** True from the start of the TLS handshake until the first encrypted frame. */
+        private boolean isUpgrading;
+
+        private int nodeId;
         private String raftName = "";
         private int featureLevel;
         private volatile long lastReadNanos = System.nanoTime();
@@ -116,7 +128,7 @@ public final class PeerConnection {
             int port,
             Connector connector,
             MemberPolicy policy,
-            String secret,
+            PortSecurity security,
             Supplier<String> challenges,
             ScheduledExecutorService timer,
             Executor work,
@@ -126,7 +138,8 @@ public final class PeerConnection {
         this.port = port;
         this.connector = connector;
         this.policy = policy;
-        this.secret = secret;
+        this.security = security;
+        this.negotiation = new TlsNegotiation(security, address());
         this.challenges = challenges;
         this.timer = timer;
         this.work = work;
@@ -185,6 +198,26 @@ public final class PeerConnection {
         }
     }
 
+    /** Reports the node id at the other end and whether TLS is used, if the connection is open. */
+    void describe(BiConsumer<Integer, Boolean> report) {
+        synchronized (lock) {
+            if (state == State.OPEN) {
+                report.accept(attempt.nodeId, attempt.socket.isSsl());
+            }
+        }
+    }
+
+    /** Breaks the connection if it is not encrypted, so that TLS is tried again. */
+    void resetIfPlain() {
+        Attempt plain;
+        synchronized (lock) {
+            plain = state == State.OPEN && !attempt.socket.isSsl() ? attempt : null;
+        }
+        if (plain != null) {
+            broken(plain, "the certificates have changed");
+        }
+    }
+
     void close() {
         Attempt current;
         synchronized (lock) {
@@ -197,13 +230,17 @@ public final class PeerConnection {
     }
 
     private boolean ensureOpening() {
-        if (state == State.FAILED && System.nanoTime() - failedNanos < BACKOFF_NANOS) {
+        if (state == State.FAILED && System.nanoTime() - failedNanos < backoffNanos()) {
             return false;
         }
         if (state == State.IDLE || state == State.FAILED) {
             open();
         }
         return state != State.CLOSED;
+    }
+
+    private long backoffNanos() {
+        return negotiation.keepsFailing() ? TLS_BACKOFF_NANOS : BACKOFF_NANOS;
     }
 
     private void open() {
@@ -242,12 +279,37 @@ public final class PeerConnection {
             opening.socket = socket;
         }
         socket.handler(bytes -> read(opening, bytes));
-        socket.exceptionHandler(failure -> broken(opening, failure.toString()));
-        socket.closeHandler(closed -> broken(opening, "the connection was closed"));
+        socket.exceptionHandler(
+                failure ->
+                        lost(
+                                opening,
+                                opening.isUpgrading ? rootMessage(failure) : failure.toString()));
+        socket.closeHandler(closed -> lost(opening, "the connection was closed"));
+    }
+
+    /** With TLS 1.3, a caller learns that its certificate was refused only after the handshake. */
+    private void lost(Attempt which, String why) {
+        boolean isTlsFailure;
+        synchronized (lock) {
+            isTlsFailure = attempt == which && which.isUpgrading;
+        }
+        broken(which, isTlsFailure ? negotiation.failed(why) : why);
+    }
+
+    private static String rootMessage(Throwable failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        return Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
     }
 
     private void read(Attempt from, Buffer bytes) {
         from.lastReadNanos = System.nanoTime();
+        if (from.isUpgrading && !from.socket.isSsl()) {
+            broken(from, "expected the start of TLS, found plain text");
+            return;
+        }
         from.parser.add(bytes);
         try {
             PortFrame frame = from.parser.next(PortFrame.BYTES_MAX);
@@ -265,12 +327,25 @@ public final class PeerConnection {
     }
 
     private void greet(Attempt from, PortFrame frame) {
+        if (from.socket.isSsl()) {
+            if (from.isUpgrading) {
+                from.isUpgrading = false;
+                negotiation.succeeded();
+            }
+        } else if (!continuesInPlainText(from, frame)) {
+            return;
+        }
         if (frame.kind() == PortFrame.FAILURE) {
             broken(from, "refused: " + frame.text());
         } else if (frame.name().equals(PortNames.CHALLENGE)) {
-            String theirs = codec.decode("challenge", String.class, frame.body());
+            String key = security.proofKey(from.socket);
             Hello hello =
-                    Hello.from(Hello.Side.CALLER, policy.self(), from.challenge, theirs, secret);
+                    Hello.from(
+                            Hello.Side.CALLER,
+                            policy.self(),
+                            from.challenge,
+                            challengeIn(frame),
+                            key);
             from.challenged = hello.challenge();
             byte[] body = codec.encode("hello", hello);
             from.socket.write(new PortFrame(PortFrame.REQUEST, 0, PortNames.HELLO, body).encoded());
@@ -279,8 +354,47 @@ public final class PeerConnection {
         }
     }
 
+    /** Negotiates TLS, and returns whether the frame belongs to a plain handshake instead. */
+    private boolean continuesInPlainText(Attempt from, PortFrame frame) {
+        boolean isAboutTls = frame.name().equals(PortNames.TLS);
+        if (from.hasAskedForTls) {
+            if (!isAboutTls
+                    || frame.kind() != PortFrame.REPLY
+                    || from.isUpgrading
+                    || !from.parser.isEmpty()) {
+                throw new IllegalArgumentException("expected the start of TLS, found plain text");
+            }
+            from.isUpgrading = true;
+            from.socket
+                    .upgradeToSsl(security.tls().orElseThrow().client().get())
+                    .onFailure(failure -> lost(from, rootMessage(failure)));
+            return false;
+        }
+        if (!from.challenged.isEmpty()) {
+            return true;
+        }
+        TlsNegotiation.Step step =
+                isAboutTls
+                        ? negotiation.whenRequired(frame.text())
+                        : negotiation.whenChallenged(
+                                frame.name().equals(PortNames.CHALLENGE)
+                                        && challengeIn(frame).endsWith(PortSecurity.TLS_OFFER));
+        if (step instanceof TlsNegotiation.Step.GiveUp giveUp) {
+            broken(from, giveUp.why());
+        } else if (step instanceof TlsNegotiation.Step.StartTls) {
+            from.hasAskedForTls = true;
+            from.socket.write(
+                    new PortFrame(PortFrame.REQUEST, 0, PortNames.TLS, new byte[0]).encoded());
+        }
+        return step instanceof TlsNegotiation.Step.StayPlain;
+    }
+
+    private String challengeIn(PortFrame frame) {
+        return codec.decode("challenge", String.class, frame.body());
+    }
+
     private void welcomed(Attempt from, Hello hello) {
-        if (!hello.isProved(Hello.Side.CALLED, from.challenged, secret)) {
+        if (!hello.isProved(Hello.Side.CALLED, from.challenged, security.proofKey(from.socket))) {
             broken(from, "the shared secret does not match");
             return;
         }
@@ -310,6 +424,7 @@ public final class PeerConnection {
                 return;
             }
             from.greeted = true;
+            from.nodeId = hello.nodeId();
             from.raftName = hello.raftAddress();
             from.featureLevel = hello.featureLevel();
             state = State.OPEN;

@@ -68,6 +68,10 @@ public record PortFrame(byte kind, long callId, String name, byte[] body) {
             pending = pending.length() == 0 ? bytes : pending.appendBuffer(bytes);
         }
 
+        boolean isEmpty() {
+            return pending.length() == 0;
+        }
+
         /** The next whole frame, or null. Checks the length before anything is allocated for it. */
         PortFrame next(int bytesMax) {
             if (pending.length() < 4) {

@@ -6,6 +6,7 @@ import java.util.Set;
 public final class PortNames {
     static final String CHALLENGE = "walrus.challenge";
     static final String HELLO = "walrus.hello";
+    static final String TLS = "walrus.tls";
     public static final String CLUSTER = "walrus.cluster";
     public static final String NAME = "walrus.name";
     public static final String MEMBERS = "walrus.members";

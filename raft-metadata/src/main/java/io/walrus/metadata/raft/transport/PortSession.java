@@ -5,6 +5,8 @@ import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.ClusterIds;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
+import java.nio.charset.StandardCharsets;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -18,31 +20,51 @@ final class PortSession {
             "this cluster uses features that the caller's release does not understand: start that"
                     + " node with the release of the other members";
 
+    /** Members without TLS, including those of older releases, log this. */
+    private static final String TLS_REQUIRED =
+            "the called node accepts only TLS on its Raft port. Start the calling node with the"
+                    + " same release, --tls-cert and --raft-tls optional or required";
+
     private final NetSocket socket;
     private final MemberPolicy policy;
-    private final String secret;
+    private final PortSecurity security;
     private final String challenge;
     private final Consumer<IncomingCall> requests;
     private final MetadataCodec codec = new MetadataCodec();
     private final PortFrame.Parser parser = new PortFrame.Parser();
-    private Hello caller;
+    private volatile Hello caller;
+    private boolean hasStartedTls;
 
     PortSession(
             NetSocket socket,
             MemberPolicy policy,
-            String secret,
+            PortSecurity security,
             String challenge,
             Consumer<IncomingCall> requests) {
         this.socket = socket;
         this.policy = policy;
-        this.secret = secret;
-        this.challenge = challenge;
+        this.security = security;
+        this.challenge =
+                security.tls().isPresent() ? challenge + PortSecurity.TLS_OFFER : challenge;
         this.requests = requests;
     }
 
     void start() {
         socket.handler(this::read);
         socket.exceptionHandler(failure -> socket.close());
+        if (security.requiresTls()) {
+            send(
+                    new PortFrame(
+                            PortFrame.FAILURE,
+                            0,
+                            PortNames.TLS,
+                            TLS_REQUIRED.getBytes(StandardCharsets.UTF_8)));
+        } else {
+            sendChallenge();
+        }
+    }
+
+    private void sendChallenge() {
         send(
                 new PortFrame(
                         PortFrame.REQUEST,
@@ -60,11 +82,30 @@ final class PortSession {
         return caller != null;
     }
 
+    /** Reports the caller's node id and whether TLS is used, once the caller has said hello. */
+    void describe(BiConsumer<Integer, Boolean> report) {
+        Hello known = caller;
+        if (known != null) {
+            report.accept(known.nodeId(), socket.isSsl());
+        }
+    }
+
+    /** Closes the connection if it is not encrypted, so that the caller tries TLS again. */
+    void closeIfPlain() {
+        if (isGreeted() && !socket.isSsl()) {
+            close();
+        }
+    }
+
     void close() {
         socket.close();
     }
 
     private void read(Buffer bytes) {
+        if (hasStartedTls && !socket.isSsl()) {
+            close();
+            return;
+        }
         parser.add(bytes);
         try {
             PortFrame frame = nextFrame();
@@ -85,9 +126,28 @@ final class PortSession {
         return parser.next(caller == null ? PortFrame.HELLO_BYTES_MAX : PortFrame.BYTES_MAX);
     }
 
+    private void startTls(PortSecurity.Tls tls) {
+        if (hasStartedTls || !parser.isEmpty()) {
+            throw new IllegalArgumentException("expected a single request to start TLS");
+        }
+        hasStartedTls = true;
+        Buffer accepted = new PortFrame(PortFrame.REPLY, 0, PortNames.TLS, new byte[0]).encoded();
+        socket.upgradeToSsl(tls.server().get(), accepted)
+                .onSuccess(upgraded -> sendChallenge())
+                .onFailure(failure -> close());
+    }
+
     private void greet(PortFrame frame) {
+        if (frame.name().equals(PortNames.TLS) && security.tls().isPresent()) {
+            startTls(security.tls().get());
+            return;
+        }
+        if (security.requiresTls() && !socket.isSsl()) {
+            refuse(frame.callId(), TLS_REQUIRED);
+            return;
+        }
         Hello hello = codec.decode("hello", Hello.class, frame.body());
-        if (!hello.isProved(Hello.Side.CALLER, challenge, secret)) {
+        if (!hello.isProved(Hello.Side.CALLER, challenge, security.proofKey(socket))) {
             refuse(frame.callId(), "the shared secret does not match");
             return;
         }
@@ -133,7 +193,12 @@ final class PortSession {
 
     private void answer(PortFrame frame, Hello hello) {
         Hello answer =
-                Hello.from(Hello.Side.CALLED, policy.self(), challenge, hello.challenge(), secret);
+                Hello.from(
+                        Hello.Side.CALLED,
+                        policy.self(),
+                        challenge,
+                        hello.challenge(),
+                        security.proofKey(socket));
         send(
                 new PortFrame(
                         PortFrame.REPLY,

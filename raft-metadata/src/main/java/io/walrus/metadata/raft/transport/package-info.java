@@ -4,7 +4,8 @@
  *
  * <p>Two members prove to each other that they know the shared secret before they say anything
  * else. A call fails as not sent, refused, or unanswered, so that the caller knows whether it may
- * have happened.
+ * have happened. {@link io.walrus.metadata.raft.transport.PortSecurity} describes how a connection
+ * switches to TLS.
  *
  * <p>This package is internal and can change in any release.
  */

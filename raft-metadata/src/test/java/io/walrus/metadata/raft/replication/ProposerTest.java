@@ -16,6 +16,7 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.raft.Members;
 import io.walrus.metadata.raft.storage.StoreIdentity;
 import io.walrus.metadata.raft.transport.MemberPort;
+import io.walrus.metadata.raft.transport.PortSecurity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,8 @@ final class ProposerTest {
     private final SingleThreadExecutor executor = threads.owner();
     private final PublishedView published = new PublishedView(executor, threads.callbacks());
     private final MemberPort port =
-            new MemberPort(vertx, null, "", executor.timer(), threads.work(), 100);
+            new MemberPort(
+                    vertx, null, PortSecurity.plain(""), executor.timer(), threads.work(), 100);
     private final List<Proposal> log = new CopyOnWriteArrayList<>();
     private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.raft.Members;
 import io.walrus.metadata.raft.replication.MemberThreads;
 import java.io.DataInputStream;
@@ -17,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -232,6 +235,19 @@ final class PortTest {
     }
 
     @Test
+    void portThatRequiresTlsAcceptsNothingElseInPlainText() throws IOException {
+        var tls = new PortSecurity.Tls(ServerSSLOptions::new, ClientSSLOptions::new, true);
+        MemberPort strict = port("strict", "c", new PortSecurity("secret", Optional.of(tls)));
+        address = "127.0.0.1:" + Members.await(strict.listen("127.0.0.1", 0).toCompletionStage());
+        Buffer hello = new PortFrame(PortFrame.REQUEST, 0, PortNames.HELLO, bytes("{}")).encoded();
+        Buffer startTls = new PortFrame(PortFrame.REQUEST, 0, PortNames.TLS, new byte[0]).encoded();
+
+        assertThat(refusalOf(hello.getBytes())).contains("accepts only TLS", "--raft-tls");
+        assertThat(refusalOf(startTls.appendBuffer(hello).getBytes()))
+                .contains("expected a single request to start TLS");
+    }
+
+    @Test
     void framesComeOutWholeHoweverTheyAreCut() {
         Buffer bytes = Buffer.buffer();
         for (int i = 0; i < 10; i++) {
@@ -291,6 +307,10 @@ final class PortTest {
     }
 
     private MemberPort port(String storeId, String clusterId, String secret) {
+        return port(storeId, clusterId, PortSecurity.plain(secret));
+    }
+
+    private MemberPort port(String storeId, String clusterId, PortSecurity security) {
         MemberThreads own = new MemberThreads(ports.size() + 1);
         threads.add(own);
         MemberPolicy policy =
@@ -319,7 +339,8 @@ final class PortTest {
                     }
                 };
         MemberPort port =
-                new MemberPort(vertx, policy, secret, own.owner().timer(), own.work(), WAIT_MILLIS);
+                new MemberPort(
+                        vertx, policy, security, own.owner().timer(), own.work(), WAIT_MILLIS);
         ports.add(port);
         return port;
     }
