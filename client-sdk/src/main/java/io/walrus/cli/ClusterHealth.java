@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Whether all is well: every node of the cluster answers, all name the same metadata leader, every
@@ -19,10 +20,12 @@ import java.util.stream.Collectors;
  *
  * @param nodes what each node of the cluster said of itself
  * @param topics how many topics were looked at
- * @param partitions how many partitions were looked at, including those that hold Kafka's commits
+ * @param partitions how many partitions those topics have; internal topics are checked, but not
+ *     counted
  * @param draining nodes that are being emptied, which is no problem
  * @param replicas how the replicas stand, which is no problem either; null if the asked node says
  *     nothing
+ * @param clusterWarnings the asked node's warnings about the whole cluster
  * @param problems what is not well, one sentence each; empty if all is
  */
 record ClusterHealth(
@@ -31,6 +34,7 @@ record ClusterHealth(
         int partitions,
         Set<Integer> draining,
         ReplicaView replicas,
+        List<String> clusterWarnings,
         List<String> problems) {
 
     /** One node: what it said, or null if it did not answer. */
@@ -43,6 +47,7 @@ record ClusterHealth(
         Map<String, Map<String, JsonObject>> topics =
                 TopicStates.byTopic(connection, TopicStates.names(connection));
         Map<String, JsonObject> partitions = TopicStates.flatten(topics);
+        int visible = partitions.size();
         partitions.putAll(TopicStates.hidden(connection));
         List<String> problems = new ArrayList<>();
         addNodeProblems(problems, nodes);
@@ -51,9 +56,10 @@ record ClusterHealth(
         return new ClusterHealth(
                 nodes,
                 topics.size(),
-                partitions.size(),
+                visible,
                 cluster.draining(),
                 replicas(cluster, nodes),
+                cluster.clusterWarnings(),
                 problems);
     }
 
@@ -78,6 +84,7 @@ record ClusterHealth(
                                                 : ", " + counted(partitions, "partition")),
                                 drained(),
                                 replicated()
+                                        + (balance().hasWork() ? "; " + balance().sentence() : "")
                                         + warnings().stream()
                                                 .map(warning -> "; " + warning)
                                                 .collect(Collectors.joining()));
@@ -100,18 +107,30 @@ record ClusterHealth(
         return replicas == null ? "" : "; " + replicas.sentence();
     }
 
-    /**
-     * Disks that are filling up and clocks that disagree. Neither prevents the cluster from
-     * working.
-     */
-    List<String> warnings() {
+    /** The progress of rebalancing, summed over the nodes that answered. */
+    ClusterBalance balance() {
         return nodes.stream()
                 .filter(node -> node.view() != null)
-                .flatMap(
-                        node ->
-                                node.view().warnings().stream()
-                                        .map(warning -> "node " + node.id() + ": " + warning))
-                .toList();
+                .map(node -> node.view().balance())
+                .reduce(ClusterBalance.IDLE, ClusterBalance::plus);
+    }
+
+    /**
+     * Shared zones, disks that are filling up and clocks that disagree. None of them prevents the
+     * cluster from working.
+     */
+    List<String> warnings() {
+        Stream<String> ofNodes =
+                nodes.stream()
+                        .filter(node -> node.view() != null)
+                        .flatMap(
+                                node ->
+                                        node.view().warnings().stream()
+                                                .map(
+                                                        warning ->
+                                                                "node " + node.id() + ": "
+                                                                        + warning));
+        return Stream.concat(clusterWarnings.stream(), ofNodes).toList();
     }
 
     /** Only a leader knows that its followers lag, and only a node knows what it copies. */

@@ -71,6 +71,9 @@ final class ClusterHealthCommand implements Callable<Integer> {
         if (!health.warnings().isEmpty()) {
             json.put("warnings", health.warnings());
         }
+        if (health.balance().hasWork()) {
+            json.put("rebalance", health.balance().json());
+        }
         if (health.replicas() != null) {
             json.put("segments_with_too_few_replicas", health.replicas().tooFew());
         }

@@ -1,8 +1,13 @@
 package io.walrus.cli;
 
+import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,7 +19,7 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "nodes",
         description =
-                "List the nodes with their addresses, roles and metadata replication progress.",
+                "List the nodes with their addresses, roles, zones, disk usage and metadata replication progress.",
         mixinStandardHelpOptions = true)
 final class ClusterNodesCommand implements Runnable {
 
@@ -43,10 +48,21 @@ final class ClusterNodesCommand implements Runnable {
                         .words("CLIENTS")
                         .words("RAFT")
                         .numbers("REPLICATED");
-        boolean hasKafka = !cluster.kafkaAddresses().isEmpty();
-        if (hasKafka) {
-            table.words("KAFKA");
-        }
+        // Optional columns come last, so that the others keep their positions for scripts.
+        Map<String, Function<ClusterView.Node, Optional<Object>>> optional = new LinkedHashMap<>();
+        optional.put("KAFKA", node -> Optional.ofNullable(node.kafkaAddress()));
+        optional.put("ZONE", node -> Optional.ofNullable(node.zone()));
+        optional.put("LEADS", node -> Optional.ofNullable(node.partitionsLed()));
+        optional.put("STORED", node -> Optional.ofNullable(node.storedBytes()).map(ByteSize::text));
+        optional.put("FREE", node -> Optional.ofNullable(node.freeBytes()).map(ByteSize::text));
+        optional.put("RAFT TLS", node -> Optional.ofNullable(node.raftTls()).map(isOn -> isOn ? "yes" : "no"));
+optional.values()
+                .removeIf(
+                        column ->
+                                cluster.nodes().values().stream()
+                                        .map(column)
+                                        .allMatch(Optional::isEmpty));
+        optional.keySet().forEach(table::words);
         cluster.nodes()
                 .forEach(
                         (id, node) -> {
@@ -58,9 +74,8 @@ final class ClusterNodesCommand implements Runnable {
                                                     node.clientAddress(),
                                                     node.raftAddress(),
                                                     cluster.replicated().get(id)));
-                            if (hasKafka) {
-                                row.add(node.kafkaAddress());
-                            }
+                            optional.values()
+                                    .forEach(column -> row.add(column.apply(node).orElse(null)));
                             table.row(row.toArray());
                         });
         return table.text();
@@ -70,6 +85,6 @@ final class ClusterNodesCommand implements Runnable {
         if (id.equals(cluster.leader())) {
             return "leader";
         }
-        return cluster.voters().contains(id) ? "voter" : "not voting";
+        return cluster.voters().contains(id) ? "voter" : "learner";
     }
 }

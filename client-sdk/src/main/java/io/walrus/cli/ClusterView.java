@@ -27,6 +27,8 @@ import java.util.stream.Stream;
  * @param replicas how the replicas of segments stand
  * @param warnings sentences about the node's disk, if it will soon be full, and about its clock
  * @param stalls one sentence for each seal, copy or rollover of the node that makes no progress
+ * @param balance the node's progress in rebalancing
+ * @param clusterWarnings sentences about zones and nearly full disks anywhere in the cluster
  */
 record ClusterView(
         Integer nodeId,
@@ -41,10 +43,19 @@ record ClusterView(
         Set<Integer> draining,
         ReplicaView replicas,
         List<String> warnings,
-        List<String> stalls) {
+        List<String> stalls,
+        ClusterBalance balance,
+        List<String> clusterWarnings) {
 
-    /** Where a node listens, for other nodes, for clients, and for Kafka clients if at all. */
-    record Node(String raftAddress, String clientAddress, String kafkaAddress) {
+    /** Where a node listens, and its zone and usage if they are known. */
+    record Node(
+            String raftAddress,
+            String clientAddress,
+            String kafkaAddress,
+            String zone,
+            Long partitionsLed,
+            Long storedBytes,
+            Long freeBytes, Boolean raftTls) {
 
         /** The client address, with a host that can be reached where it names any interface. */
         String reachableAddress() {
@@ -67,12 +78,17 @@ record ClusterView(
         JsonObject listed = object(membership, "nodes");
         for (String id : listed.fieldNames()) {
             JsonObject node = object(listed, id);
+            JsonObject usage = object(object(metrics, "node_usage"), id);
             nodes.put(
                     Integer.valueOf(id),
                     new Node(
                             node.getString("addr"),
                             node.getString("client_addr"),
-                            node.getString("kafka_addr")));
+                            node.getString("kafka_addr"),
+                            node.getString("zone"),
+                            usage.getLong("partitions_led"),
+                            usage.getLong("stored_bytes"),
+                            usage.getLong("free_bytes"), node.getBoolean("raft_tls")));
         }
         Map<Integer, Long> replicated = new TreeMap<>();
         JsonObject replication = object(metrics, "replication");
@@ -95,7 +111,11 @@ record ClusterView(
                         .map(metrics::getString)
                         .filter(Objects::nonNull)
                         .toList(),
-                stalls(object(metrics, "stalled")));
+                stalls(object(metrics, "stalled")),
+                ClusterBalance.of(metrics),
+                metrics.getJsonArray("cluster_warnings", new JsonArray()).stream()
+                        .map(String::valueOf)
+                        .toList());
     }
 
     private static List<String> stalls(JsonObject stalled) {

@@ -209,9 +209,25 @@ class ClusterCommandsTest extends CliAtServer {
 
     @Test
     void aNodeOnAllInterfacesIsAskedAtItsRaftHost() {
-        assertThat(new ClusterView.Node("10.1.2.3:6000", "0.0.0.0:8080", null).reachableAddress())
+        assertThat(
+                        new ClusterView.Node(
+                                        "10.1.2.3:6000",
+                                        "0.0.0.0:8080", null, null,
+                                        null,
+                                        null,
+                                        null,
+                                        null)
+                                .reachableAddress())
                 .isEqualTo("10.1.2.3:8080");
-        assertThat(new ClusterView.Node("10.1.2.3:6000", "10.9.9.9:8080", null).reachableAddress())
+        assertThat(
+                        new ClusterView.Node(
+                                        "10.1.2.3:6000",
+                                        "10.9.9.9:8080", null, null,
+                                        null,
+                                        null,
+                                        null,
+                                        null)
+                                .reachableAddress())
                 .isEqualTo("10.9.9.9:8080");
     }
 

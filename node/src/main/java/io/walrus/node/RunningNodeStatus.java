@@ -22,7 +22,9 @@ import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
@@ -146,6 +148,16 @@ final class RunningNodeStatus implements NodeStatus {
     @Override
     public Map<String, Object> conditions() {
         return wiring.dataPlane().map(plane -> plane.survey().report()).orElse(Map.of());
+    }
+
+    @Override
+    public RebalanceReport rebalancing() {
+        return wiring.dataPlane().map(DataPlane::rebalancing).orElse(RebalanceReport.IDLE);
+    }
+
+    @Override
+    public Map<Integer, DiskUsage> disks() {
+        return wiring.dataPlane().map(plane -> plane.survey().disks()).orElse(Map.of());
     }
 
     @Override

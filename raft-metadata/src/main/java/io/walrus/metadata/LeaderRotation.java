@@ -24,11 +24,16 @@ public final class LeaderRotation {
         return OptionalInt.of(higher != null ? higher : sorted.first());
     }
 
+    /** As {@link #next(int, Collection)}, but skips nodes that are nearly full unless all are. */
+    public static OptionalInt next(ClusterMetadata view, int after, Collection<Integer> live) {
+        return next(after, ReplicaPlacement.withRoom(view, live));
+    }
+
     /**
      * Returns the leader for the first segment of a new topic, which is the next node after the
      * first leader of the newest topic.
      */
     public static OptionalInt initial(ClusterMetadata view, Collection<Integer> live) {
-        return next(view.lastInitialLeader(), live);
+        return next(view, view.lastInitialLeader(), live);
     }
 }

@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Chooses the replicas of a new segment: its leader and the live nodes that follow it in rotation.
- * These pure functions are called by the proposer of a command, never by {@code apply}.
+ * Nodes with room come first, and among them those in a zone that has no replica yet. These pure
+ * functions are called by the proposer of a command, never by {@code apply}.
  */
 public final class ReplicaPlacement {
     private ReplicaPlacement() {}
@@ -20,7 +23,7 @@ public final class ReplicaPlacement {
         // The last leader may be the one that failed, while others are only late with their leases.
         var spares = new TreeSet<>(view.nodes().keySet());
         spares.remove(topic.lastSegment().leaderNode());
-        return of(view, view.replicasOf(topic), leader, live, spares);
+        return of(view, view.replicasOf(topic), leader, live, spares, topic.id());
     }
 
     /**
@@ -30,7 +33,7 @@ public final class ReplicaPlacement {
      */
     public static Placement first(
             ClusterMetadata view, int asked, int leader, Collection<Integer> live) {
-        return of(view, view.replicasOf(asked), leader, live, List.of());
+        return of(view, view.replicasOf(asked), leader, live, List.of(), 0);
     }
 
     /**
@@ -45,10 +48,29 @@ public final class ReplicaPlacement {
         List<Placement> placements = new ArrayList<>(count);
         for (int next = leader;
                 placements.size() < count;
-                next = LeaderRotation.next(next, live).orElse(leader)) {
-            placements.add(first(view, asked, next, live));
+                next = LeaderRotation.next(view, next, live).orElse(leader)) {
+            placements.add(
+                    of(view, view.replicasOf(asked), next, live, List.of(), placements.size()));
         }
         return placements;
+    }
+
+    /**
+     * Returns the best of the candidates for one more replica of a segment, in their order. A full
+     * disk is worse than a shared zone, because it stops the replica at once.
+     */
+    public static List<Integer> best(
+            ClusterMetadata view, Collection<Integer> holders, Collection<Integer> candidates) {
+        return preferring(withRoom(view, candidates), node -> Zones.isNew(view, node, holders));
+    }
+
+    static List<Integer> withRoom(ClusterMetadata view, Collection<Integer> nodes) {
+        return preferring(nodes, node -> !view.traitsOf(node).isNearlyFull());
+    }
+
+    private static List<Integer> preferring(Collection<Integer> nodes, Predicate<Integer> isGood) {
+        List<Integer> good = nodes.stream().filter(isGood).toList();
+        return good.isEmpty() ? List.copyOf(nodes) : good;
     }
 
     /**
@@ -56,15 +78,22 @@ public final class ReplicaPlacement {
      * before one of them has.
      *
      * @param spares the members to prefer for that
+     * @param salt distinguishes the segments that are placed by the same view
      */
     private static Placement of(
             ClusterMetadata view,
             int wanted,
             int leader,
             Collection<Integer> live,
-            Collection<Integer> spares) {
+            Collection<Integer> spares,
+            long salt) {
         List<Integer> replicas = new ArrayList<>(List.of(leader));
-        add(replicas, wanted, live);
+        if (view.traits().isEmpty()) {
+            add(replicas, wanted, live);
+        } else {
+            addByTraits(
+                    view, replicas, wanted, live, new SplittableRandom(31 * view.version() + salt));
+        }
         add(replicas, Math.min(2, wanted), view.draining());
         add(replicas, Math.min(2, wanted), spares);
         add(replicas, Math.min(2, wanted), view.nodes().keySet());
@@ -78,6 +107,29 @@ public final class ReplicaPlacement {
             OptionalInt next = LeaderRotation.next(replicas.get(replicas.size() - 1), left);
             replicas.add(next.getAsInt());
             left.remove(next.getAsInt());
+        }
+    }
+
+    /**
+     * The rotation chooses the zone. It would always reach the same node of that zone first, so the
+     * node is drawn at random.
+     */
+    private static void addByTraits(
+            ClusterMetadata view,
+            List<Integer> replicas,
+            int upTo,
+            Collection<Integer> live,
+            SplittableRandom random) {
+        TreeSet<Integer> left = new TreeSet<>(live);
+        replicas.forEach(left::remove);
+        while (replicas.size() < upTo && !left.isEmpty()) {
+            List<Integer> best = best(view, replicas, left);
+            int next = LeaderRotation.next(replicas.get(replicas.size() - 1), best).orElseThrow();
+            List<Integer> zone =
+                    best.stream().filter(node -> Zones.areSame(view, node, next)).toList();
+            Integer chosen = zone.get(random.nextInt(zone.size()));
+            replicas.add(chosen);
+            left.remove(chosen);
         }
     }
 }

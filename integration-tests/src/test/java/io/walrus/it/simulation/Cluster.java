@@ -24,10 +24,16 @@ final class Cluster {
     }
 
     void start() {
-        for (int id = 1; id <= setup.nodes(); id++) {
+        growTo(setup.nodes());
+    }
+
+    /** Starts new machines until there are this many. */
+    void growTo(int count) {
+        int before = machines.size();
+        for (int id = before + 1; id <= count; id++) {
             machines.add(new Machine(id, this));
         }
-        machines.forEach(Machine::start);
+        machines.subList(before, count).forEach(Machine::start);
     }
 
     Machine machine(int id) {

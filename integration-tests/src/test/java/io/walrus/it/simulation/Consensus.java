@@ -48,6 +48,7 @@ final class Consensus {
 
     private final List<Proposal> uncommitted = new ArrayList<>();
     private final SortedMap<Integer, Member> running = new TreeMap<>();
+    private Consumer<MetadataCommand> whenApplied = command -> {};
     private @Nullable Term term;
     private long electionMillis;
 
@@ -89,6 +90,11 @@ final class Consensus {
 
     ClusterMetadata state(long version) {
         return log.floorEntry(version).getValue().view();
+    }
+
+    /** Sets a listener for the commands that succeed. */
+    void whenApplied(Consumer<MetadataCommand> listener) {
+        whenApplied = listener;
     }
 
     void add(Member member) {
@@ -208,6 +214,8 @@ final class Consensus {
     private ViewChange commit(Proposal proposal) {
         ClusterMetadata.Transition done = state().apply(proposal);
         ViewChange change = ViewChange.of(state(), proposal.command(), done.next());
+        ReplicaChecks.moveKeepsReplicas(state(), proposal.command(), done.next())
+                .ifPresent(time::fail);
         log.put(done.next().version(), change);
         time.note(
                 () ->
@@ -216,6 +224,9 @@ final class Consensus {
                                         proposal.id().nodeId(),
                                         proposal.command(),
                                         done.outcome()));
+        if (done.outcome().isApplied()) {
+            whenApplied.accept(proposal.command());
+        }
         return change;
     }
 

@@ -47,6 +47,7 @@ final class Faults {
         harmless.stream().filter(fault -> time.chance(0.6)).forEach(choices::add);
         choices.addAll(
                 switch (cluster.setup.risk()) {
+                    case NONE -> List.<Runnable>of(this::crash);
                     case ONE_BAD_DISK ->
                             List.<Runnable>of(
                                     this::damageStream,
@@ -80,6 +81,7 @@ final class Faults {
         cluster.network.heal();
         for (Machine machine : cluster.machines) {
             machine.disk().heal();
+            machine.setCapacity(Machine.CAPACITY_BYTES);
             machine.running().ifPresent(node -> node.process().resume());
             if (machine.running()
                     .filter(node -> node.store().stats().failed() || membership.isLeaving(node))
@@ -169,7 +171,13 @@ final class Faults {
         Machine machine = cluster.anyMachine();
         time.note("FAULT: the disk of node " + machine.id + " fills up");
         machine.disk().leaveRoom(time.oneOf(List.of(0, 1 << 10, 16 << 10)));
-        later(8_000, () -> machine.disk().heal());
+        machine.setCapacity(1 << 10);
+        later(
+                8_000,
+                () -> {
+                    machine.disk().heal();
+                    machine.setCapacity(Machine.CAPACITY_BYTES);
+                });
     }
 
     private void setClock() {

@@ -5,6 +5,8 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.directory.FolderCheck;
 import io.walrus.node.directory.StoreStamp;
+import io.walrus.node.replica.BalanceOptions;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.wal.WalException;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Machine {
 
     static final Path LOG = Path.of("/data/log");
+    static final long CAPACITY_BYTES = 1L << 30;
 
     /** What {@code metadata/} says about the store. The cluster's state is in {@link Consensus}. */
     record Identity(String storeId, BootHistory boots, Optional<StoreStamp> stamp) {}
@@ -31,6 +34,7 @@ final class Machine {
     private int stores;
     private long clockErrorMillis;
     private boolean isDark;
+    private long capacityBytes = CAPACITY_BYTES;
     private @Nullable Node node;
 
     Machine(int id, Cluster cluster) {
@@ -59,6 +63,25 @@ final class Machine {
 
     SimulatedDisk disk() {
         return disk;
+    }
+
+    /** Sets the size that the node reports for its disk. It does not limit the writes. */
+    void setCapacity(long bytes) {
+        capacityBytes = bytes;
+    }
+
+    DiskUsage usage(long storedBytes) {
+        return new DiskUsage(storedBytes, Math.max(0, capacityBytes - storedBytes), capacityBytes);
+    }
+
+    /** Moves are slow, so that faults interrupt them. */
+    BalanceOptions balance() {
+        Setup setup = cluster.setup;
+        return new BalanceOptions(
+                setup.zones() == 0 ? "" : "zone-" + id % setup.zones(),
+                setup.rebalancing() == Setup.Rebalancing.OFF ? 0 : 4 << 10,
+                setup.rebalancing() == Setup.Rebalancing.REQUESTED,
+                0);
     }
 
     void setClockError(long millis) {

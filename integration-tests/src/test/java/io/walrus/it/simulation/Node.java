@@ -143,6 +143,7 @@ final class Node {
     }
 
     private void startRouting() {
+        Machine machine = cluster.machine(id());
         var peers = new PeerLinks(new PeerConnections(cluster, process), RPC_MILLIS, process);
         var options =
                 new RoutingOptions(
@@ -161,7 +162,9 @@ final class Node {
                         options,
                         member::live,
                         process,
-                        new NodeMemory(256 << 20, 1 << 20));
+                        new NodeMemory(256 << 20, 1 << 20),
+                        machine.balance(),
+                        () -> machine.usage(store.stats().bytesOnDisk()));
         Maintenance maintenance = plane.maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();

@@ -44,7 +44,9 @@ final class Script {
                                 FsyncPolicy.each(),
                                 Backend.MAPPED,
                                 1_000,
-                                Setup.Risk.ONE_BAD_DISK));
+                                Setup.Risk.ONE_BAD_DISK,
+                                Setup.Rebalancing.OFF,
+                                0));
         clients = new Clients(cluster);
         cluster.start();
         new Convergence(cluster).await();

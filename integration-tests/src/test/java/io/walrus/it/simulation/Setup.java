@@ -9,12 +9,29 @@ import java.util.List;
  * What a seed chooses before the run starts.
  *
  * @param risk which faults may destroy data. Each kind stays within what the promises cover
+ * @param zones the number of zones over which the nodes are spread; 0 for none
  */
-record Setup(int nodes, FsyncPolicy fsync, Backend backend, int segmentEntries, Risk risk) {
+record Setup(
+        int nodes,
+        FsyncPolicy fsync,
+        Backend backend,
+        int segmentEntries,
+        Risk risk,
+        Rebalancing rebalancing,
+        int zones) {
 
     static final int REPLICAS = 3;
 
+    enum Rebalancing {
+        OFF,
+        DEFAULT,
+        /** The operator has set the rate, so the cluster may raise its feature level. */
+        REQUESTED
+    }
+
     enum Risk {
+        /** No fault destroys data. */
+        NONE,
         /** One machine has all the trouble with its disk. */
         ONE_BAD_DISK,
         /** Nodes leave or are removed without force, and join again later. */
@@ -42,7 +59,9 @@ record Setup(int nodes, FsyncPolicy fsync, Backend backend, int segmentEntries, 
                 fsync,
                 time.oneOf(List.of(Backend.MAPPED, Backend.FILE_CHANNEL)),
                 time.oneOf(List.of(10, 25, 60, 1_000)),
-                isUnsynced ? Risk.UNSYNCED_POWER_CUTS : risk);
+                isUnsynced ? Risk.UNSYNCED_POWER_CUTS : risk,
+                time.oneOf(List.of(Rebalancing.DEFAULT, Rebalancing.REQUESTED)),
+                time.oneOf(List.of(0, 0, 0, 0, 2, 3)));
     }
 
     boolean syncsEachAppend() {

@@ -57,6 +57,11 @@ enum MetricName {
             Type.GAUGE,
             "bytes",
             "Free space on the disk that holds the data directory"),
+    DISK_NEARLY_FULL(
+            "disk.nearly.full",
+            Type.GAUGE,
+            "",
+            "1 if this node has told the cluster that its disk is nearly full, otherwise 0"),
     ROLLOVERS(
             "rollovers", Type.COUNTER, "", "Segments that this node sealed because they were full"),
     ROLLOVER(
@@ -198,6 +203,36 @@ enum MetricName {
             Type.GAUGE,
             "",
             "Seals, copies and rollovers on this node that have made no progress for 10 seconds"),
+    MISPLACED_SEGMENTS(
+            "segments.misplaced",
+            Type.GAUGE,
+            "",
+            "Segments in the cluster that have several replicas in one zone and none in another"),
+    REBALANCE_PENDING(
+            "rebalance.pending",
+            Type.GAUGE,
+            "bytes",
+            "Estimated size of the sealed segments that still have to move to this node"),
+    REBALANCE_MOVED(
+            "rebalance.moved",
+            Type.COUNTER,
+            "bytes",
+            "Size of the sealed segments that have moved to this node"),
+    REBALANCE_MOVED_SEGMENTS(
+            "rebalance.moved.segments",
+            Type.COUNTER,
+            "",
+            "Sealed segments that have moved to this node"),
+    REBALANCE_LEADER_TRANSFERS(
+            "rebalance.leader.transfers",
+            Type.COUNTER,
+            "",
+            "Partitions that this node has handed over to even out the leadership"),
+    REBALANCE_DROPPED_REPLICAS(
+            "rebalance.dropped.replicas",
+            Type.COUNTER,
+            "",
+            "Extra replicas, on any node, that this node has removed"),
     CLOCK_SKEW(
             "clock.skew",
             Type.GAUGE,
@@ -209,6 +244,7 @@ enum MetricName {
             Type.GAUGE,
             "",
             "Default number of replicas per segment, for topics without a setting of their own"),
+    NODES("nodes", Type.GAUGE, "", "Members of the cluster, whether or not they are alive"),
     LIVE_NODES("nodes.live", Type.GAUGE, "", "Nodes that the metadata leader considers alive"),
     RAFT_LEADER(
             "raft.leader", Type.GAUGE, "", "Node id of the metadata leader, or 0 if none is known"),

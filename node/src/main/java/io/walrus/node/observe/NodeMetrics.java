@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -50,7 +51,7 @@ public final class NodeMetrics implements StorageObserver {
 
     private final NodeStatus status;
     private final EventLog events;
-    private final PrometheusMeterRegistry registry;
+    private final MeterRegistry registry;
     private final LongAdder entries = new LongAdder();
     private final LongAdder repeats = new LongAdder();
     private final LongAdder bytes = new LongAdder();
@@ -69,9 +70,21 @@ public final class NodeMetrics implements StorageObserver {
     private final MultiGauge kafkaPartitionLags;
 
     public NodeMetrics(NodeStatus status, EventLog events) {
+        this(status, events, new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        new UptimeMetrics().bindTo(registry);
+    }
+
+    /**
+     * Registers the node's own meters, without those of the JVM. {@link #page} needs a Prometheus
+     * registry.
+     */
+    NodeMetrics(NodeStatus status, EventLog events, MeterRegistry registry) {
         this.status = status;
         this.events = events;
-        registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        this.registry = registry;
         registry.config().commonTags("node", Integer.toString(status.facts().nodeId()));
         append = timer(MetricName.APPEND);
         sync = timer(MetricName.SYNC);
@@ -91,12 +104,9 @@ public final class NodeMetrics implements StorageObserver {
         registerLog();
         registerCluster();
         registerReplicas();
+        registerRebalancing();
         registerDoors();
         registerMemory();
-        new JvmMemoryMetrics().bindTo(registry);
-        new JvmThreadMetrics().bindTo(registry);
-        new ProcessorMetrics().bindTo(registry);
-        new UptimeMetrics().bindTo(registry);
     }
 
     private void registerLog() {
@@ -117,6 +127,7 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.TOPICS, node -> node.topicCounts().topics());
         gauge(MetricName.PARTITIONS, node -> node.topicCounts().partitions());
         gauge(MetricName.LED_SEGMENTS, node -> node.topicCounts().ledBy(node.facts().nodeId()));
+        gauge(MetricName.NODES, node -> node.view().nodes().size());
         gauge(MetricName.LIVE_NODES, node -> node.liveNodes().size());
         gauge(MetricName.RAFT_LEADER, node -> node.raft().leader());
         gauge(MetricName.RAFT_TERM, node -> node.raft().term());
@@ -138,6 +149,18 @@ public final class NodeMetrics implements StorageObserver {
                                 .mapToLong(copy -> copy.entries() - copy.copied())
                                 .sum());
         gauge(MetricName.REPLICATION_FACTOR, node -> node.view().replicationFactor());
+    }
+
+    private void registerRebalancing() {
+        gauge(
+                MetricName.DISK_NEARLY_FULL,
+                node -> node.view().traitsOf(node.facts().nodeId()).isNearlyFull() ? 1 : 0);
+        gauge(MetricName.MISPLACED_SEGMENTS, node -> node.rebalancing().misplacedSegments());
+        gauge(MetricName.REBALANCE_PENDING, node -> node.rebalancing().pendingBytes());
+        count(MetricName.REBALANCE_MOVED, node -> node.rebalancing().movedBytes());
+        count(MetricName.REBALANCE_MOVED_SEGMENTS, node -> node.rebalancing().movedSegments());
+        count(MetricName.REBALANCE_LEADER_TRANSFERS, node -> node.rebalancing().leaderTransfers());
+        count(MetricName.REBALANCE_DROPPED_REPLICAS, node -> node.rebalancing().droppedReplicas());
     }
 
     private void registerDoors() {
@@ -264,6 +287,13 @@ public final class NodeMetrics implements StorageObserver {
     /** All metrics in Prometheus' text format, version 0.0.4. */
     public String page(
             List<CursorLag> cursors, List<GroupReport> reports, List<KafkaGroupLag> kafkaGroups) {
+        show(cursors, reports, kafkaGroups);
+        // Micrometer requires the same labels in all rows; to Prometheus, an empty label is absent.
+        return ((PrometheusMeterRegistry) registry).scrape().replace(",partition=\"\"", "");
+    }
+
+    /** Updates the gauges that have a row for each cursor or group. */
+    void show(List<CursorLag> cursors, List<GroupReport> reports, List<KafkaGroupLag> kafkaGroups) {
         show(kafkaLags, kafkaGroups, KafkaGroupLag::lag);
         show(kafkaPartitionLags, kafkaGroups, KafkaGroupLag::partitionLagMax);
         groups.show(reports);
@@ -276,8 +306,6 @@ public final class NodeMetrics implements StorageObserver {
                                                 lag.lag()))
                         .toList(),
                 true);
-        // Micrometer requires the same labels in all rows; to Prometheus, an empty label is absent.
-        return registry.scrape().replace(",partition=\"\"", "");
     }
 
     /**

@@ -181,6 +181,7 @@ public final class NodeReports {
         metrics.set("stalled", replicas.stalled());
         metrics.put("retention", view.get().retention().word());
         replicas.addConditions(metrics);
+        replicas.addBalance(metrics);
         return text(metrics);
     }
 
@@ -197,7 +198,8 @@ public final class NodeReports {
         ObjectNode nodes = membership.putObject("nodes");
         ClusterMetadata now = view.get();
         now.nodes().forEach((id, node) -> nodes.set(id.toString(), address(now, node)));
-        return config;
+        status.encrypted().forEach((id, isEncrypted) -> { if (nodes.get(id.toString()) instanceof ObjectNode row) { row.put("raft_tls", isEncrypted); } });
+    return config;
     }
 
     private static ObjectNode address(ClusterMetadata now, NodeMetadata node) {
@@ -206,6 +208,10 @@ public final class NodeReports {
         address.put("client_addr", node.clientHost() + ":" + node.clientPort());
         now.kafkaAddress(node.id())
                 .ifPresent(kafka -> address.put("kafka_addr", kafka.host() + ":" + kafka.port()));
+        String zone = now.traitsOf(node.id()).zone();
+        if (!zone.isEmpty()) {
+            address.put("zone", zone);
+        }
         return address;
     }
 

@@ -9,7 +9,9 @@ import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
 import io.walrus.text.TimeSpan;
 import io.walrus.wal.RecoveryReport;
@@ -64,6 +66,16 @@ public interface NodeStatus {
 
     /** This node's seals, copies and rollovers that make no progress, longest first. */
     List<Stalls.Stall> stalls();
+
+    /** This node's progress in rebalancing. */
+    default RebalanceReport rebalancing() {
+        return RebalanceReport.IDLE;
+    }
+
+    /** The disk usage of each member, as of its last report to this node. */
+    default Map<Integer, DiskUsage> disks() {
+        return Map.of();
+    }
 
     /** How long this node may still write without a heartbeat; 0 or less: it may not. */
     long leaseNanosLeft();

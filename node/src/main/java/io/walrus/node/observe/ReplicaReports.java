@@ -7,8 +7,11 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.SegmentCopy;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
 import java.util.List;
+import java.util.Map;
 
 /** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
 public final class ReplicaReports {
@@ -73,6 +76,35 @@ public final class ReplicaReports {
         status.conditions().forEach(metrics::putPOJO);
         metrics.put("clock_skew_millis", status.clockSkewMillis());
         status.clockWarning().ifPresent(sentence -> metrics.put("clock_warning", sentence));
+    }
+
+    /** Adds this node's progress in rebalancing, and the warnings about the cluster, to METRICS. */
+    void addBalance(ObjectNode metrics) {
+        RebalanceReport report = status.rebalancing();
+        ObjectNode rebalance =
+                metrics.putObject("rebalance")
+                        .put("pending_bytes", report.pendingBytes())
+                        .put("pending_leaders", report.pendingLeaders())
+                        .put("moved_bytes", report.movedBytes())
+                        .put("moved_segments", report.movedSegments())
+                        .put("leader_transfers", report.leaderTransfers())
+                        .put("dropped_replicas", report.droppedReplicas())
+                        .put("misplaced_segments", report.misplacedSegments());
+        if (!report.waitingFor().isEmpty()) {
+            rebalance.put("waiting_for", report.waitingFor());
+        }
+        PlacementWarnings.of(status).forEach(metrics.putArray("cluster_warnings")::add);
+        ObjectNode usage = metrics.putObject("node_usage");
+        TopicCensus.Counts counts = status.topicCounts();
+        Map<Integer, DiskUsage> disks = status.disks();
+        for (int id : status.view().nodes().keySet()) {
+            ObjectNode node =
+                    usage.putObject(Integer.toString(id)).put("partitions_led", counts.ledBy(id));
+            DiskUsage disk = disks.get(id);
+            if (disk != null) {
+                node.put("stored_bytes", disk.storedBytes()).put("free_bytes", disk.freeBytes());
+            }
+        }
     }
 
     private static ObjectNode copy(SegmentCopy copy) {

@@ -5,6 +5,7 @@ import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -97,10 +98,14 @@ final class Decommission {
 
     private CompletionStage<Void> copy(
             ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
-        Optional<NodeMetadata> target =
+        List<Integer> staying =
+                segment.holders(view).stream().filter(node -> node != self.nodeId()).toList();
+        List<Integer> others =
                 liveNodes.get().stream()
-                        .filter(node -> node != self.nodeId())
-                        .filter(node -> !segment.holders(view).contains(node))
+                        .filter(node -> node != self.nodeId() && !staying.contains(node))
+                        .toList();
+        Optional<NodeMetadata> target =
+                ReplicaPlacement.best(view, staying, others).stream()
                         .flatMap(node -> view.node(node).stream())
                         .findFirst();
         if (target.isEmpty()) {

@@ -240,7 +240,7 @@ final class RecoveryRun {
     /** Needed only where nobody leads the topic. */
     private Optional<Placement> next() {
         ClusterMetadata view = metadata.view();
-        return liveNodes.get().stream()
+        return ReplicaPlacement.best(view, List.of(), liveNodes.get()).stream()
                 .findFirst()
                 .map(live -> ReplicaPlacement.next(view, topic, live, liveNodes.get()));
     }

@@ -1,11 +1,13 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -76,6 +78,10 @@ final class ReplicaRepair {
 
     private final Set<StoredSegment> running = new HashSet<>();
     private final Set<StoredSegment> failed = new LinkedHashSet<>();
+
+    /** The segments that rebalancing is copying; their repair has to wait. */
+    private final Set<StoredSegment> moving = new HashSet<>();
+
     private long runningWeight;
     private int failuresInARow;
     private long retryMillis = RETRY_MILLIS_MIN;
@@ -141,14 +147,80 @@ final class ReplicaRepair {
             examine(view, view.topics().values());
         }
         surplus.addAll(copier.wanted());
-        for (StoredSegment segment : List.copyOf(surplus)) {
-            if (!isInUse(segment)) {
-                surplus.remove(segment);
-                if (isSurplus(segment, metadata.view())) {
-                    dropIfHeld(segment);
-                }
+        List.copyOf(surplus).forEach(this::dropIfSurplus);
+    }
+
+    /** The lock keeps a copy from starting between the check and the deletion. */
+    private synchronized void dropIfSurplus(StoredSegment segment) {
+        if (!isInUse(segment)) {
+            surplus.remove(segment);
+            if (isSurplus(segment, metadata.view())) {
+                dropIfHeld(segment);
             }
         }
+    }
+
+    /**
+     * Copies a segment that needs no repair to this node, and completes with whether the cluster
+     * has recorded the new replica.
+     *
+     * @param isStillWanted asked when the copy is complete
+     */
+    CompletionStage<Boolean> addReplica(
+            StoredSegment segment,
+            long count,
+            int from,
+            SegmentCopier.Pace pace,
+            Supplier<CompletionStage<Boolean>> isStillWanted) {
+        if (!beginMove(segment)) {
+            return CompletableFuture.completedStage(false);
+        }
+        var add =
+                new ChangeReplica(
+                        segment.id(),
+                        segment.topic().id(),
+                        new Replica(self.nodeId(), self.storeId()),
+                        true);
+        return copier.copy(segment, count, from, pace, true)
+                .thenCompose(copied -> isStillWanted.get())
+                .thenCompose(
+                        isWanted ->
+                                isWanted
+                                        ? metadata.propose(add).thenApply(Outcome::isApplied)
+                                        : CompletableFuture.completedStage(false))
+                .whenComplete((isAdded, failure) -> endMove(segment, failure == null && isAdded));
+    }
+
+    private synchronized boolean beginMove(StoredSegment segment) {
+        return !isStopped && !running.contains(segment) && moving.add(segment);
+    }
+
+    private void endMove(StoredSegment segment, boolean isAdded) {
+        ClusterMetadata view = metadata.view();
+        if (segment.isRemovedIn(view) || segment.topic().isDeletedIn(view)) {
+            dropIfHeld(segment);
+        } else if (!isAdded) {
+            // The copy stays for a while, because a proposal without an answer may still be
+            // applied.
+            copier.want(segment);
+            surplus.add(segment);
+        }
+        synchronized (this) {
+            moving.remove(segment);
+            // It may have come to need a repair in the meantime.
+            due.add(segment);
+        }
+        starting.request();
+    }
+
+    /** Whether repairs are running. Those that wait after a failure do not count. */
+    synchronized boolean isBusy() {
+        return !running.isEmpty();
+    }
+
+    /** The nodes that have been down for so long that their replicas are replaced. */
+    Set<Integer> absent() {
+        return absent;
     }
 
     /** Starts no further copy. */
@@ -173,7 +245,10 @@ final class ReplicaRepair {
 
     /** The cluster may be about to count on such a copy. */
     private synchronized boolean isInUse(StoredSegment segment) {
-        return running.contains(segment) || copier.isWanted(segment) || copier.isCopying(segment);
+        return running.contains(segment)
+                || moving.contains(segment)
+                || copier.isWanted(segment)
+                || copier.isCopying(segment);
     }
 
     private boolean isSurplus(StoredSegment segment, ClusterMetadata view) {
@@ -200,7 +275,7 @@ final class ReplicaRepair {
                                     stalls,
                                     Stalls.Kind.COPY,
                                     () -> taskOf(task.segment(), 0).isPresent());
-            copy(task, new SegmentCopier.Pace(true, work::progressed))
+            copy(task, copier.repairPace(work::progressed))
                     .whenComplete((outcome, failure) -> ended(task, work, outcome, failure));
         }
         return CompletableFuture.completedStage(null);
@@ -218,7 +293,7 @@ final class ReplicaRepair {
         for (Iterator<StoredSegment> queue = due.iterator(); queue.hasNext(); ) {
             Optional<Task> task = taskOf(queue.next(), retries);
             queue.remove();
-            if (task.isPresent()) {
+            if (task.isPresent() && !moving.contains(task.get().segment())) {
                 running.add(task.get().segment());
                 runningWeight += task.get().weight();
                 return task;
@@ -300,7 +375,7 @@ final class ReplicaRepair {
         List<Integer> there = present(view, segment);
         return !there.isEmpty()
                         && there.size() < view.replicasOf(topic)
-                        && isNext(view, segment, there)
+                        && isNext(view, topic, segment, there)
                 ? Optional.of(
                         new Task(
                                 stored,
@@ -322,13 +397,22 @@ final class ReplicaRepair {
     }
 
     /** Each live node without the segment is asked in its turn, so that two do not copy it. */
-    private boolean isNext(ClusterMetadata view, SegmentMetadata segment, List<Integer> there) {
+    private boolean isNext(
+            ClusterMetadata view,
+            TopicMetadata topic,
+            SegmentMetadata segment,
+            List<Integer> there) {
         List<Integer> others =
                 liveNodes.get().stream()
                         .filter(node -> !there.contains(node) && !view.isDraining(node))
                         .sorted()
                         .toList();
-        return !others.isEmpty() && others.get(segment.number() % others.size()) == self.nodeId();
+        List<Integer> best = ReplicaPlacement.best(view, there, others);
+        // Earlier releases must come to the same choice, and take their turn by the number alone.
+        long turn =
+                segment.number()
+                        + (view.featureLevel() >= FeatureLevel.OPERATIONS ? topic.id() : 0);
+        return !best.isEmpty() && best.get(Math.floorMod(turn, best.size())) == self.nodeId();
     }
 
     private boolean isHeld(StoredSegment segment) {
@@ -337,8 +421,7 @@ final class ReplicaRepair {
 
     private void dropIfHeld(StoredSegment segment) {
         if (isHeld(segment)) {
-            store.replicas()
-                    .drop(segment)
+            copier.remove(segment, () -> store.replicas().drop(segment))
                     .whenComplete(
                             (dropped, failure) -> {
                                 if (failure != null) {

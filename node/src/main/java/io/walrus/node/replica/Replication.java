@@ -96,6 +96,14 @@ public final class Replication implements Replicas {
         links.answerHere(requests::answer);
     }
 
+    SegmentCopier copier() {
+        return copier;
+    }
+
+    ReplicaRepair repair() {
+        return repair;
+    }
+
     /** Recovers, replaces and copies those segments of the topics that need it. */
     void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
         topics.forEach(damaged::examine);

@@ -16,6 +16,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.wal.Entry;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
 final class SegmentCopier {
 
     private static final int READ_BYTES = 1 << 20;
+    private static final long REPAIR_BYTES_PER_SECOND = 40 << 20;
 
     /** The total {@link #weightOf weight} of the background copies that may run at once. */
     static final long WEIGHT_MAX = 4 << 20;
@@ -46,11 +48,11 @@ final class SegmentCopier {
     /**
      * How fast to copy.
      *
-     * @param isThrottled whether the copy shares the limit of the {@link Throttle}
-     * @param progressed called after each read
+     * @param throttle the limit that the copy shares, if any
+     * @param progressed called after each read; it may throw to abandon the copy
      */
-    record Pace(boolean isThrottled, Runnable progressed) {
-        static final Pace FULL = new Pace(false, () -> {});
+    record Pace(Optional<Throttle> throttle, Runnable progressed) {
+        static final Pace FULL = new Pace(Optional.empty(), () -> {});
     }
 
     /** One copy, which several may wait for, and how many entries are here. */
@@ -68,7 +70,12 @@ final class SegmentCopier {
     SegmentCopier(SegmentStore store, ReplicaLinks links) {
         this.store = store;
         this.links = links;
-        this.throttle = new Throttle(links.scheduler());
+        this.throttle = new Throttle(links.scheduler(), REPAIR_BYTES_PER_SECOND);
+    }
+
+    /** The pace that all repairs on this node share. */
+    Pace repairPace(Runnable progressed) {
+        return new Pace(Optional.of(throttle), progressed);
     }
 
     /**
@@ -260,8 +267,23 @@ final class SegmentCopier {
     /** Completes with the first of those nodes that has read all entries of a segment. */
     CompletionStage<Integer> findWhole(
             StoredSegment segment, long count, List<Integer> nodes, Runnable progressed) {
-        var pace = new Pace(true, progressed);
+        return findWhole(segment, count, nodes, repairPace(progressed));
+    }
+
+    CompletionStage<Integer> findWhole(
+            StoredSegment segment, long count, List<Integer> nodes, Pace pace) {
         return firstOf(nodes, node -> check(segment, 0, count, node, pace)).thenApply(Found::node);
+    }
+
+    /** Completes when each of those nodes has read the last entry of a segment. */
+    CompletionStage<Void> checkEnds(StoredSegment segment, long count, List<Integer> nodes) {
+        return CompletableFuture.allOf(
+                nodes.stream()
+                        .map(
+                                node ->
+                                        check(segment, count - 1, count, node, Pace.FULL)
+                                                .toCompletableFuture())
+                        .toArray(CompletableFuture[]::new));
     }
 
     /** Completes when this node has read that many entries of its own copy. */
@@ -362,9 +384,9 @@ final class SegmentCopier {
 
     private CompletionStage<Long> paused(long next, long bytes, Pace pace) {
         pace.progressed().run();
-        return pace.isThrottled()
-                ? throttle.after(bytes).thenApply(over -> next)
-                : CompletableFuture.completedStage(next);
+        return pace.throttle()
+                .map(limit -> limit.after(bytes).thenApply(over -> next))
+                .orElseGet(() -> CompletableFuture.completedStage(next));
     }
 
     private CompletionStage<Long> append(

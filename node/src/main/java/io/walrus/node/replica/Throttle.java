@@ -5,19 +5,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits background reads to 40 MiB a second in total, however many segments share them.
- * Thread-safe; the lock guards the time.
+ * Limits background reads to a total rate, however many segments share them. Thread-safe; the lock
+ * guards the time.
  */
 final class Throttle {
 
-    private static final long NANOS_PER_MEBIBYTE = 25_000_000;
-
     private final Scheduler scheduler;
+    private final double nanosPerByte;
 
     /** When all bytes so far will have been paid for. */
     private long paidNanos;
 
-    Throttle(Scheduler scheduler) {
+    Throttle(Scheduler scheduler, long bytesPerSecond) {
+        this.nanosPerByte = 1e9 / bytesPerSecond;
         this.scheduler = scheduler;
         this.paidNanos = scheduler.nanoTime();
     }
@@ -29,7 +29,7 @@ final class Throttle {
 
     private synchronized long charge(long bytes) {
         long now = scheduler.nanoTime();
-        long owedNanos = Math.max(0, paidNanos - now) + bytes * NANOS_PER_MEBIBYTE / (1 << 20);
+        long owedNanos = Math.max(0, paidNanos - now) + (long) (bytes * nanosPerByte);
         paidNanos = now + owedNanos;
         return owedNanos;
     }

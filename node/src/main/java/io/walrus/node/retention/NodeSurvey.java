@@ -6,6 +6,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
 import java.util.Map;
@@ -17,7 +18,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Collects what retention needs to know about every node: its clock, and whether its disk is full.
+ * Collects what retention and rebalancing need to know about every node: its clock and its disk.
  * Other nodes report both in their reply to METRICS. Any thread; nothing blocks.
  */
 public final class NodeSurvey {
@@ -25,6 +26,9 @@ public final class NodeSurvey {
     private static final String WALL = "clock_millis";
     private static final String STEADY = "steady_clock_millis";
     private static final String FULL = "disk_full";
+    private static final String STORED = "stored_bytes";
+    private static final String FREE = "disk_free_bytes";
+    private static final String TOTAL = "disk_total_bytes";
 
     private final int self;
     private final MetadataService metadata;
@@ -35,15 +39,22 @@ public final class NodeSurvey {
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
     private final Set<Integer> fullDisks = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
+    private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
 
+    /**
+     * @param ownDisk measures the disk of this node; it may block
+     */
     public NodeSurvey(
             int self,
             MetadataService metadata,
             SegmentStore store,
             PeerLinks peers,
             Supplier<Set<Integer>> liveNodes,
-            ClusterClock clock) {
+            ClusterClock clock,
+            Supplier<DiskUsage> ownDisk) {
+        this.ownDisk = ownDisk;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -59,14 +70,32 @@ public final class NodeSurvey {
 
     /** Returns this node's answer, as keys of METRICS. */
     public Map<String, Object> report() {
-        return new TreeMap<>(
-                Map.of(
-                        WALL,
-                        clock.wallMillis(),
-                        STEADY,
-                        clock.steadyMillis(),
-                        FULL,
-                        fullDisks.contains(self)));
+        var report =
+                new TreeMap<String, Object>(
+                        Map.of(
+                                WALL,
+                                clock.wallMillis(),
+                                STEADY,
+                                clock.steadyMillis(),
+                                FULL,
+                                fullDisks.contains(self)));
+        DiskUsage disk = disks.get(self);
+        if (disk != null) {
+            report.putAll(
+                    Map.of(
+                            STORED,
+                            disk.storedBytes(),
+                            FREE,
+                            disk.freeBytes(),
+                            TOTAL,
+                            disk.totalBytes()));
+        }
+        return report;
+    }
+
+    /** Returns the last known disk usage of each member. Earlier releases report none. */
+    public Map<Integer, DiskUsage> disks() {
+        return Map.copyOf(disks);
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */
@@ -86,6 +115,7 @@ public final class NodeSurvey {
         clock.keepOnly(members);
         answered.retainAll(members);
         fullDisks.retainAll(members);
+        disks.keySet().retainAll(members);
         askOthers(node -> true);
         return checkDisk();
     }
@@ -99,13 +129,14 @@ public final class NodeSurvey {
         Predicate<Integer> isDue =
                 node -> (node != self && !answered.contains(node)) || fullDisks.contains(node);
         askOthers(isDue);
-        if (fullDisks.contains(self)) {
+        if (fullDisks.contains(self) || !disks.containsKey(self)) {
             checkDisk();
         }
         return metadata.view().nodes().keySet().stream().anyMatch(isDue);
     }
 
     private CompletionStage<Void> checkDisk() {
+        var unused = store.onWorker(ownDisk).thenAccept(disk -> disks.put(self, disk));
         return store.isDiskFull().thenAccept(isFull -> setFull(self, isFull));
     }
 
@@ -144,6 +175,14 @@ public final class NodeSurvey {
                     metrics.getLong(WALL),
                     metrics.getLong(STEADY),
                     sentMillis + roundTripMillis / 2);
+        }
+        if (metrics.containsKey(STORED)) {
+            disks.put(
+                    node,
+                    new DiskUsage(
+                            metrics.getLong(STORED),
+                            metrics.getLong(FREE),
+                            metrics.getLong(TOTAL)));
         }
         setFull(node, metrics.getBoolean(FULL, false));
         answered.add(node);

@@ -13,6 +13,8 @@ import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.GroupMemory;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.replica.BalanceOptions;
+import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.replica.UnreplicatedSegments;
@@ -29,7 +31,9 @@ import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import java.util.List;
@@ -56,16 +60,13 @@ public final class DataPlane {
     private final Groups groups;
     private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
+    private final Rebalancer rebalancer;
     private final RequestHandlers handlers;
     private final Router router;
     private final RecordReads recordReads;
     private final Maintenance maintenance;
 
-    /**
-     * @param self this node's identity in leases and seals
-     * @param gate says whether this node holds the lease of a segment
-     * @param liveNodes the nodes that may be given a segment
-     */
+    /** Creates a data plane that has no zone and does not rebalance. */
     public DataPlane(
             LeaseHolder self,
             MetadataService metadata,
@@ -76,7 +77,38 @@ public final class DataPlane {
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,
             NodeMemory memory) {
+        this(
+                self,
+                metadata,
+                store,
+                peers,
+                gate,
+                options,
+                liveNodes,
+                scheduler,
+                memory,
+                BalanceOptions.OFF,
+                () -> new DiskUsage(0, 0, 0));
+    }
 
+    /**
+     * @param self this node's identity in leases and seals
+     * @param gate says whether this node holds the lease of a segment
+     * @param liveNodes the nodes that may be given a segment
+     * @param disk measures this node's disk; it may block
+     */
+    public DataPlane(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory,
+            BalanceOptions balance,
+            Supplier<DiskUsage> disk) {
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
@@ -125,7 +157,19 @@ public final class DataPlane {
                         router::groupPositions,
                         new CommittedPositions(router, metadata)::of);
         this.survey =
-                new NodeSurvey(self.nodeId(), metadata, store, peers, liveNodes, store.clock());
+                new NodeSurvey(
+                        self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+        this.rebalancer =
+                new Rebalancer(
+                        self,
+                        metadata,
+                        store,
+                        replication,
+                        rollover,
+                        liveNodes,
+                        survey::disks,
+                        scheduler,
+                        balance);
         var retention =
                 new RetentionMonitor(self, metadata, sizes, readers, rollover, survey, scheduler);
 
@@ -198,7 +242,8 @@ public final class DataPlane {
                         new Maintenance.Copies(
                                 replication,
                                 replicaMonitor,
-                                new UnreplicatedSegments(self, metadata, store, rollover)),
+                                new UnreplicatedSegments(self, metadata, store, rollover),
+                                rebalancer),
                         new Maintenance.Requests(
                                 appends,
                                 handlers,
@@ -233,6 +278,11 @@ public final class DataPlane {
     /** What this node knows about the clocks and disks of the cluster. */
     public NodeSurvey survey() {
         return survey;
+    }
+
+    /** This node's progress in rebalancing. */
+    public RebalanceReport rebalancing() {
+        return rebalancer.report();
     }
 
     /** The groups whose coordinator this node is. */

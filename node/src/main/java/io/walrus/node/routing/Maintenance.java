@@ -8,6 +8,7 @@ import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.replica.UnreplicatedSegments;
@@ -45,9 +46,12 @@ public final class Maintenance {
             RemovedSegments removed,
             RetentionMonitor retention) {}
 
-    /** The parts that keep the number of replicas up. */
+    /** The parts that keep the replicas complete and well placed. */
     record Copies(
-            Replication replication, ReplicaMonitor monitor, UnreplicatedSegments unreplicated) {}
+            Replication replication,
+            ReplicaMonitor monitor,
+            UnreplicatedSegments unreplicated,
+            Rebalancer rebalancer) {}
 
     /** The parts in which requests wait. */
     record Requests(
@@ -171,6 +175,7 @@ public final class Maintenance {
         segments.transfer().onChange(change);
         copies.unreplicated().onChange(change);
         copies.monitor().onChange(change);
+        copies.rebalancer().onChange(change);
         change.topics()
                 .ifPresentOrElse(
                         some -> some.forEach(requests.longPolls()::lookAgain),
@@ -212,6 +217,7 @@ public final class Maintenance {
         sweep();
         segments.retention().monitor();
         requests.groups().monitor();
+        copies.rebalancer().monitor();
     }
 
     /**
@@ -248,6 +254,7 @@ public final class Maintenance {
         slowTicks.forEach(Ticker::stop);
         requests.groups().stop();
         monitors.forEach(Ticker::stop);
+        copies.rebalancer().stop();
         copies.replication().stop();
     }
 }

@@ -76,6 +76,9 @@ public final class Rollover {
      */
     private final Map<StoredSegment, Long> frozen = new ConcurrentHashMap<>();
 
+    /** The next leaders that {@link #handOver} has chosen. */
+    private final Map<SegmentId, Integer> successors = new ConcurrentHashMap<>();
+
     private final Predicate<Leadership> isBlocking = this::isBlocking;
     private final RolloverQueue queue = new RolloverQueue(this::start);
 
@@ -112,6 +115,12 @@ public final class Rollover {
         return current(segment)
                 .map(this::start)
                 .orElseGet(() -> CompletableFuture.completedStage(null));
+    }
+
+    /** As {@link #start(StoredSegment)}, with that node as the next leader if it is still live. */
+    public CompletionStage<Void> handOver(StoredSegment segment, int successor) {
+        successors.put(segment.id(), successor);
+        return start(segment).whenComplete((done, failure) -> successors.remove(segment.id()));
     }
 
     /** Whether too few replicas of a segment are live, although a new one could have enough. */
@@ -418,8 +427,12 @@ public final class Rollover {
     private Placement next(SegmentId segment, Set<Integer> avoided) {
         var live = new HashSet<Integer>(liveNodes.get());
         live.removeAll(avoided);
-        int next = LeaderRotation.next(self.nodeId(), live).orElse(self.nodeId());
         ClusterMetadata view = metadata.view();
+        Integer chosen = successors.get(segment);
+        int next =
+                chosen != null && live.contains(chosen) && !view.isDraining(chosen)
+                        ? chosen
+                        : LeaderRotation.next(view, self.nodeId(), live).orElse(self.nodeId());
         return view.topic(segment.topic())
                 .map(topic -> ReplicaPlacement.next(view, topic, next, live))
                 .orElse(Placement.single(next));

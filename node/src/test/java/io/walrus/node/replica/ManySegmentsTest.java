@@ -188,7 +188,7 @@ final class ManySegmentsTest {
 
     @Test
     void throttleCountsBytesAndNotSegments() {
-        var throttle = new Throttle(scheduler);
+        var throttle = new Throttle(scheduler, 40 << 20);
         for (int segment = 0; segment < 100; segment++) {
             assertThat(throttle.after(100)).isCompleted();
         }

@@ -243,7 +243,7 @@ public final class Takeovers {
                 continue;
             }
             SegmentId id = new SegmentId(topic.name(), open.get().number());
-            OptionalInt next = LeaderRotation.next(open.get().leaderNode(), live);
+            OptionalInt next = LeaderRotation.next(view, open.get().leaderNode(), live);
             if (next.isPresent() && !sealing.contains(id)) {
                 Placement placement = ReplicaPlacement.next(view, topic, next.getAsInt(), live);
                 seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));

@@ -1,0 +1,362 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Zones;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Clusters that grow, lose a node for a long time, or run out of space. {@code -Dwalrus.seed=N}
+ * varies the runs.
+ */
+final class RebalancingSimulationTest {
+    private static final int SEGMENT_ENTRIES = 4;
+    private static final int SETTLE_MILLIS_MAX = 120_000;
+
+    private final Timeline time =
+            new Timeline(
+                    Long.getLong("walrus.seed", 1),
+                    Boolean.getBoolean("walrus.trace")
+                            ? Optional.of(System.out::println)
+                            : Optional.empty());
+    private final Map<String, List<String>> written = new TreeMap<>();
+
+    @Test
+    @Tag("slow")
+    void fiftyNodesEvenOutDespiteFaults() {
+        run(
+                50,
+                Setup.Rebalancing.DEFAULT,
+                5,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 10);
+                    write(clients, 100, 4);
+                    // Some receivers die between recording their copy and dropping the old one.
+                    var kills = new AtomicInteger();
+                    cluster.consensus.whenApplied(
+                            command -> {
+                                if (command instanceof MetadataCommand.ChangeReplica add
+                                        && time.chance(0.02)
+                                        && kills.incrementAndGet() <= 3) {
+                                    Machine receiver = cluster.machine(add.replica().node());
+                                    time.afterMillis(0, receiver::kill);
+                                    time.afterMillis(500, receiver::start);
+                                }
+                            });
+
+                    cluster.growTo(50);
+                    for (int round = 0; round < 3; round++) {
+                        time.runUntil(
+                                () -> cluster.serving().stream().anyMatch(node -> isMoving(node)),
+                                10_000);
+                        new Faults(cluster).runFor(1_000);
+                    }
+                    settle(cluster);
+
+                    assertThat(kills).hasPositiveValue();
+                    assertThat(stored(cluster).values())
+                            .hasSize(50)
+                            .allSatisfy(count -> assertThat(count).isBetween(20L, 28L));
+                    assertThat(led(cluster).values()).hasSize(50).containsOnly(2L);
+                    ClusterMetadata state = cluster.consensus.state();
+                    assertThat(segments(state).filter(segment -> !segment.isSealedEmpty()))
+                            .allMatch(segment -> Zones.count(state, segment.replicas()) == 3);
+                });
+    }
+
+    private static boolean isMoving(Node node) {
+        return node.plane().rebalancing().pendingBytes() > 0 && !node.plane().copying().isEmpty();
+    }
+
+    @Test
+    void newNodeGetsItsShareOfSegmentsThatHaveNoRecordedSize() {
+        run(
+                4,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 3);
+                    write(clients, 8, 5);
+                    assertThat(segments(cluster.consensus.state()))
+                            .allMatch(segment -> segment.size().isEmpty());
+
+                    grow(cluster, 4);
+                    settle(cluster);
+
+                    assertThat(stored(cluster).values())
+                            .hasSize(4)
+                            .allSatisfy(count -> assertThat(count).isBetween(27L, 32L));
+                    assertThat(led(cluster).values()).hasSize(4).containsOnly(2L);
+                });
+    }
+
+    @Test
+    void restartsAloneDoNotRaiseTheFeatureLevel() {
+        run(
+                4,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 4);
+                    cluster.machine(4).kill();
+                    time.runFor(3_000);
+                    write(clients, 4, 5);
+                    cluster.machine(4).start();
+                    settle(cluster);
+
+                    assertThat(cluster.consensus.state().featureLevel())
+                            .isLessThan(FeatureLevel.OPERATIONS);
+                    assertThat(node(cluster, 4).plane().rebalancing().waitingFor())
+                            .contains("--rebalance-rate");
+                });
+    }
+
+    @Test
+    void extraCopiesGoWhenAnAbsentNodeReturns() {
+        run(
+                4,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 4);
+                    write(clients, 4, 3);
+                    cluster.machine(4).kill();
+                    time.runFor(310_000);
+                    assertThat(segments(cluster.consensus.state()))
+                            .anyMatch(segment -> segment.replicas().size() == 4);
+
+                    cluster.machine(4).start();
+                    settle(cluster);
+
+                    assertThat(cluster.serving())
+                            .anyMatch(node -> node.plane().rebalancing().droppedReplicas() > 0);
+                });
+    }
+
+    @Test
+    void nearlyFullNodeGetsNoNewSegmentsUntilItHasRoomAgain() {
+        run(
+                4,
+                Setup.Rebalancing.OFF,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 4);
+                    cluster.machine(2).setCapacity(1 << 10);
+                    time.runFor(3_000);
+                    write(clients, 4, 3);
+                    assertThat(segments(cluster.consensus.state()))
+                            .noneMatch(segment -> segment.replicas().contains(2));
+
+                    cluster.machine(2).setCapacity(Machine.CAPACITY_BYTES);
+                    time.runFor(3_000);
+                    write(clients, 4, 3);
+                    assertThat(stored(cluster)).containsKey(2);
+                });
+    }
+
+    @Test
+    void fullDiskDoesNotRaiseTheLevelWhereEveryNodeIsNeeded() {
+        run(
+                3,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    grow(clients.cluster, 3);
+                    clients.cluster.machine(2).setCapacity(1 << 10);
+                    time.runFor(5_000);
+
+                    assertThat(clients.cluster.consensus.state().featureLevel())
+                            .isLessThan(FeatureLevel.OPERATIONS);
+                });
+    }
+
+    @Test
+    void largerDiskTakesMore() {
+        run(
+                6,
+                Setup.Rebalancing.REQUESTED,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    grow(cluster, 6);
+                    write(clients, 6, 8);
+                    cluster.machine(6).setCapacity(2 * Machine.CAPACITY_BYTES);
+                    settle(cluster);
+
+                    // Its fair share is two sevenths of 144 replicas.
+                    assertThat(stored(cluster).get(6)).isBetween(36L, 42L);
+                });
+    }
+
+    @Test
+    void replicasSpreadToANewZone() {
+        run(
+                5,
+                Setup.Rebalancing.DEFAULT,
+                3,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    cluster.growTo(5);
+                    cluster.machine(3).kill();
+                    time.runFor(3_000);
+                    write(clients, 6, 3);
+
+                    // Node 3 is the only one in its zone, so it must hold everything.
+                    cluster.machine(3).start();
+                    settle(cluster);
+
+                    assertThat(
+                                    segments(cluster.consensus.state())
+                                            .filter(segment -> !segment.isSealedEmpty()))
+                            .allMatch(segment -> segment.replicas().contains(3));
+                    assertThat(node(cluster, 1).plane().rebalancing().misplacedSegments()).isZero();
+                });
+    }
+
+    /** Runs the steps while the replicas are checked, and then reads everything back. */
+    private void run(int nodes, Setup.Rebalancing rebalancing, int zones, Consumer<Clients> steps) {
+        ProductionLog.diverted(
+                () -> {
+                    ProductionLog.follow(time);
+                    var setup =
+                            new Setup(
+                                    nodes,
+                                    FsyncPolicy.each(),
+                                    Backend.MAPPED,
+                                    SEGMENT_ENTRIES,
+                                    Setup.Risk.NONE,
+                                    rebalancing,
+                                    zones);
+                    var clients = new Clients(new Cluster(time, setup));
+                    keepChecking(clients.cluster);
+                    steps.accept(clients);
+                    written.forEach(
+                            (topic, entries) ->
+                                    assertThat(
+                                                    new TopicClients(clients, topic)
+                                                            .readAll(clients.cluster.anyMachine()))
+                                            .extracting(entry -> entry.value())
+                                            .isEqualTo(entries));
+                    return nodes;
+                });
+        assertThat(time.failures()).isEmpty();
+    }
+
+    private void keepChecking(Cluster cluster) {
+        ReplicaChecks.replicasAreOnDisk(cluster)
+                .ifPresentOrElse(
+                        time::fail, () -> time.afterMillis(200, () -> keepChecking(cluster)));
+    }
+
+    private static void grow(Cluster cluster, int nodes) {
+        cluster.growTo(nodes);
+        new Convergence(cluster).await();
+    }
+
+    private void write(Clients clients, int topics, int segments) {
+        List<String> names =
+                IntStream.range(0, topics).mapToObj(number -> "topic-" + number).toList();
+        Clients.Session session = clients.connect(clients.cluster.machine(1));
+        names.forEach(topic -> clients.await(session.send(new Command.Register(topic))));
+        for (int i = 0; i < segments * SEGMENT_ENTRIES; i++) {
+            List<Future<Reply>> replies = new ArrayList<>();
+            for (String topic : names) {
+                List<String> entries = written.computeIfAbsent(topic, none -> new ArrayList<>());
+                String entry = "%s %0200d".formatted(topic, entries.size());
+                entries.add(entry);
+                replies.add(session.send(new Command.Append(topic, Buffer.buffer(entry))));
+            }
+            replies.forEach(
+                    reply -> assertThat(clients.await(reply)).isInstanceOf(Reply.Place.class));
+        }
+        time.runFor(500);
+    }
+
+    /**
+     * Waits until the metadata stands still, and until the disks hold nothing but the listed
+     * replicas.
+     */
+    private void settle(Cluster cluster) {
+        long end = time.millis() + SETTLE_MILLIS_MAX;
+        long version = -1;
+        while (version != cluster.consensus.state().version() || !unlisted(cluster).isEmpty()) {
+            assertThat(time.millis())
+                    .as("the cluster comes to rest; unlisted copies: %s", unlisted(cluster))
+                    .isLessThan(end);
+            version = cluster.consensus.state().version();
+            time.runFor(6_000);
+        }
+        new Convergence(cluster).await();
+        assertThat(segments(cluster.consensus.state()).filter(segment -> !segment.isSealedEmpty()))
+                .allMatch(segment -> segment.replicas().size() == Setup.REPLICAS);
+    }
+
+    private static List<StoredSegment> unlisted(Cluster cluster) {
+        ClusterMetadata state = cluster.consensus.state();
+        return cluster.serving().stream()
+                .flatMap(
+                        node ->
+                                node.store().segments().stream()
+                                        .filter(
+                                                held ->
+                                                        !held.isAt(
+                                                                node.id(),
+                                                                node.member().holder.storeId(),
+                                                                state)))
+                .toList();
+    }
+
+    /** The number of sealed segments with entries on each node. */
+    private static Map<Integer, Long> stored(Cluster cluster) {
+        return countByNode(
+                segments(cluster.consensus.state())
+                        .filter(segment -> segment.count().orElse(0) > 0)
+                        .flatMap(segment -> segment.replicas().stream()));
+    }
+
+    private static Map<Integer, Long> led(Cluster cluster) {
+        return countByNode(
+                cluster.consensus.state().topics().values().stream()
+                        .map(topic -> topic.lastSegment().leaderNode()));
+    }
+
+    private static Map<Integer, Long> countByNode(Stream<Integer> nodes) {
+        return nodes.collect(
+                Collectors.groupingBy(node -> node, TreeMap::new, Collectors.counting()));
+    }
+
+    private static Stream<SegmentMetadata> segments(ClusterMetadata state) {
+        return state.topics().values().stream().flatMap(topic -> topic.segments().stream());
+    }
+
+    private static Node node(Cluster cluster, int id) {
+        return cluster.machine(id).running().orElseThrow();
+    }
+}

@@ -1,0 +1,64 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.OperationsCommand;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
+import java.util.List;
+import java.util.Optional;
+
+/** The promises of rebalancing. Each check returns how it was broken, if it was. */
+final class ReplicaChecks {
+    private ReplicaChecks() {}
+
+    /** MoveKeepsReplicas: no drop leaves a segment with fewer replicas than its topic requires. */
+    static Optional<String> moveKeepsReplicas(
+            ClusterMetadata before, MetadataCommand command, ClusterMetadata after) {
+        if (!(command instanceof OperationsCommand.DropReplica drop)) {
+            return Optional.empty();
+        }
+        return before.segment(drop.segment())
+                .flatMap(
+                        old -> {
+                            int wanted =
+                                    after.replicasOf(
+                                            after.topic(drop.segment().topic()).orElseThrow());
+                            List<Integer> left =
+                                    after.segment(drop.segment()).orElseThrow().holders(after);
+                            return left.size() >= Math.min(wanted, old.holders(before).size())
+                                    ? Optional.empty()
+                                    : Optional.of(
+                                            "MoveKeepsReplicas: %s left only the replicas %s"
+                                                    .formatted(drop, left));
+                        });
+    }
+
+    /**
+     * ReplicasAreOnDisk: every running node has all entries of the sealed segments that the
+     * metadata says it holds. This is true only while no fault destroys data.
+     */
+    static Optional<String> replicasAreOnDisk(Cluster cluster) {
+        ClusterMetadata state = cluster.consensus.state();
+        for (TopicMetadata topic : state.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                StoredSegment stored = StoredSegment.of(topic, segment.number());
+                for (int holder : segment.holders(state)) {
+                    if (cluster.machine(holder)
+                            .running()
+                            .filter(
+                                    node ->
+                                            node.store().replicas().count(stored)
+                                                    < segment.count().orElse(0))
+                            .isPresent()) {
+                        return Optional.of(
+                                "ReplicasAreOnDisk: node %d lacks entries of %s"
+                                        .formatted(holder, stored));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+}

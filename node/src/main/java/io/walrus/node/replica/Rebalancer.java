@@ -1,0 +1,440 @@
+package io.walrus.node.replica;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.RebalanceReport;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SerialTask;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+
+/**
+ * Evens out the sealed segments and the leadership of a cluster in the background. There is no
+ * coordinator: each node takes segments for itself ({@link SegmentBalance}) and hands over the
+ * partitions that it leads too many ({@link LeaderBalance}). This class decides when it may.
+ *
+ * <p>Rebalancing needs {@link FeatureLevel#OPERATIONS}. An upgrade alone must not raise the level,
+ * so a node raises it only if there is work, and it has seen a node join or stay down for long, or
+ * the operator has set the rate.
+ *
+ * <p>A balanced cluster is recognized by its sums, without a look at the topics. A search that
+ * finds nothing is not repeated until the sums or the disks change.
+ *
+ * <p>Thread-safe; nothing blocks. Segments and leadership each have one round at a time, so that a
+ * long copy does not delay the leadership.
+ */
+public final class Rebalancer {
+    private static final System.Logger LOG = System.getLogger(Rebalancer.class.getName());
+
+    /** The most partitions that a node hands over in one monitor interval. */
+    private static final int HANDOVERS_MAX = 256;
+
+    /**
+     * How long moves wait for repairs, and for missing sizes. Either may be impossible to finish.
+     */
+    private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+    /**
+     * An unsuccessful search is repeated after this time, even if nothing seems to have changed.
+     */
+    private static final long SEARCH_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final ReplicaRepair repair;
+    private final Rollover rollover;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final Supplier<Map<Integer, DiskUsage>> disks;
+    private final Scheduler scheduler;
+    private final BalanceOptions options;
+    private final ClusterLoad load = new ClusterLoad();
+    private final TraitsPublisher traits;
+    private final SegmentMoves moves;
+    private final SerialTask checks = new SerialTask(this::check);
+    private final SerialTask batches = new SerialTask(this::runBatch);
+    private final LongAdder leaderTransfers = new LongAdder();
+
+    /** The members at the last change; only {@link #onChange} uses it. */
+    private Set<Integer> members = Set.of();
+
+    /** The next three fields belong to {@link #checks}. */
+    private Set<Integer> lastLive = Set.of();
+
+    private long repairedNanos;
+    private List<Object> fruitlessForLeaders = List.of();
+
+    /**
+     * The state in which a search found no segments. It and the next four fields belong to {@link
+     * #batches}.
+     */
+    private List<Object> fruitlessForSegments = List.of();
+
+    private List<Object> searchedWhileWaiting = List.of();
+    private boolean hasWorkForAnyNode;
+    private boolean isReceiving;
+    private long measuredNanos;
+
+    private volatile boolean mayRaiseLevel;
+    private volatile String obstacle = "the node to start";
+    private volatile String levelObstacle = "";
+    private volatile long pendingBytes;
+    private volatile long pendingLeaders;
+    private volatile long misplaced;
+    private volatile boolean isStopped;
+
+    /**
+     * @param disks the disks of the nodes that have reported theirs, including this one
+     */
+    public Rebalancer(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            Replication replication,
+            Rollover rollover,
+            Supplier<Set<Integer>> liveNodes,
+            Supplier<Map<Integer, DiskUsage>> disks,
+            Scheduler scheduler,
+            BalanceOptions options) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.repair = replication.repair();
+        this.rollover = rollover;
+        this.liveNodes = liveNodes;
+        this.disks = disks;
+        this.scheduler = scheduler;
+        this.options = options;
+        this.mayRaiseLevel = options.isRequested();
+        this.repairedNanos = scheduler.nanoTime();
+        this.measuredNanos = repairedNanos;
+        this.traits = new TraitsPublisher(self, metadata, options.zone(), disks);
+        this.moves =
+                new SegmentMoves(
+                        self,
+                        metadata,
+                        store,
+                        replication,
+                        liveNodes,
+                        () -> balance(load.count()),
+                        new Throttle(scheduler, Math.max(1, options.bytesPerSecond())));
+    }
+
+    /** Notes what has changed. Calls must not overlap, and the first one publishes the zone. */
+    public void onChange(ViewChange change) {
+        load.onChange(change);
+        if (change.topics().isPresent()) {
+            return;
+        }
+        ClusterMetadata view = change.view();
+        if (members.isEmpty()) {
+            traits.update();
+        } else if (!members.containsAll(view.nodes().keySet()) && !view.topics().isEmpty()) {
+            mayRaiseLevel = true;
+        }
+        members = view.nodes().keySet();
+    }
+
+    /** Checks the balance, and starts the work that is due. Call it once per monitor interval. */
+    public void monitor() {
+        traits.update();
+        checks.request();
+    }
+
+    /** Starts no further work, and abandons the running copies. */
+    public void stop() {
+        isStopped = true;
+        moves.stop();
+    }
+
+    /** Returns this node's progress, as of its last check. */
+    public RebalanceReport report() {
+        boolean hasWork = pendingBytes > 0 || pendingLeaders > 0;
+        return new RebalanceReport(
+                pendingBytes,
+                pendingLeaders,
+                moves.movedBytes(),
+                moves.movedSegments(),
+                leaderTransfers.sum(),
+                moves.droppedReplicas(),
+                misplaced,
+                !hasWork ? "" : obstacle.isEmpty() ? levelObstacle : obstacle);
+    }
+
+    private CompletionStage<?> check() {
+        return onWorker(
+                () -> {
+                    ClusterLoad.Sums sums = load.count();
+                    misplaced = sums.misplaced();
+                    if (options.bytesPerSecond() == 0) {
+                        return CompletableFuture.completedStage(null);
+                    }
+                    Set<Integer> live = new TreeSet<>(liveNodes.get());
+                    mayRaiseLevel |= !repair.absent().isEmpty();
+                    obstacle = findObstacle(sums, live);
+                    List<Integer> successors = LeaderBalance.successors(sums, self.nodeId(), live);
+                    pendingLeaders = successors.size();
+                    batches.request();
+                    return mayWork()
+                            ? handOver(sums, live, successors)
+                            : CompletableFuture.completedStage(null);
+                });
+    }
+
+    /** Returns what rebalancing has to wait for, or an empty string. */
+    private String findObstacle(ClusterLoad.Sums sums, Set<Integer> live) {
+        ClusterMetadata view = sums.view();
+        boolean isSteady = live.equals(lastLive);
+        lastLive = live;
+        if (sums.lacking() == 0) {
+            repairedNanos = scheduler.nanoTime();
+        }
+        for (int node : view.nodes().keySet()) {
+            if (!live.contains(node) && !view.isDraining(node) && !repair.absent().contains(node)) {
+                return "node " + node + " to return";
+            }
+        }
+        if (!isSteady || !live.contains(self.nodeId())) {
+            return "the set of live nodes to settle";
+        }
+        return sums.lacking() > 0 && scheduler.nanoTime() - repairedNanos < WAIT_NANOS_MAX
+                ? "repairs to finish"
+                : "";
+    }
+
+    private boolean mayWork() {
+        return obstacle.isEmpty()
+                && !isStopped
+                && metadata.view().featureLevel() >= FeatureLevel.OPERATIONS;
+    }
+
+    private CompletionStage<?> handOver(
+            ClusterLoad.Sums sums, Set<Integer> live, List<Integer> successors) {
+        List<Object> state = List.of(sums.misplaced(), sums.led(), live, sums.view().traits());
+        if (successors.isEmpty() && (sums.misplaced() == 0 || state.equals(fruitlessForLeaders))) {
+            return CompletableFuture.completedStage(null);
+        }
+        List<LeaderBalance.Handover> handovers =
+                LeaderBalance.choose(
+                        sums.view(), self, live, successors, store::wasOpened, HANDOVERS_MAX);
+        fruitlessForLeaders = handovers.isEmpty() ? state : List.of();
+        // Rollover logs and retries its own failures.
+        return CompletableFuture.allOf(
+                handovers.stream()
+                        .map(
+                                one ->
+                                        rollover.handOver(one.segment(), one.successor())
+                                                .thenRun(
+                                                        () ->
+                                                                leaderTransfers.add(
+                                                                        one.successor()
+                                                                                        == self
+                                                                                                .nodeId()
+                                                                                ? 0
+                                                                                : 1))
+                                                .exceptionally(failure -> null)
+                                                .toCompletableFuture())
+                        .toArray(CompletableFuture[]::new));
+    }
+
+    private CompletionStage<?> runBatch() {
+        return onWorker(
+                () -> {
+                    ClusterLoad.Sums sums = load.count();
+                    if (sums.unmeasured() == 0 || !mayWork()) {
+                        measuredNanos = scheduler.nanoTime();
+                    }
+                    CompletionStage<Boolean> changed =
+                            mayWork() && !repair.isBusy() ? workOnSegments(sums) : prepare(sums);
+                    return changed.thenAccept(
+                            isChanged -> {
+                                if (isChanged) {
+                                    batches.request();
+                                }
+                            });
+                });
+    }
+
+    /** Runs one batch, and completes with whether it changed anything. */
+    private CompletionStage<Boolean> workOnSegments(ClusterLoad.Sums sums) {
+        levelObstacle = "";
+        searchedWhileWaiting = List.of();
+        ClusterMetadata view = sums.view();
+        SegmentBalance balance = balance(sums);
+        boolean mayReceive =
+                (sums.unmeasured() == 0 || scheduler.nanoTime() - measuredNanos > WAIT_NANOS_MAX)
+                        && balance.mayReceive();
+        List<Object> state = List.of(stateOf(sums), mayReceive);
+        if (state.equals(fruitlessForSegments)
+                || (!mayReceive && sums.unmeasured() == 0 && sums.extra() == 0)) {
+            setPending(0);
+            return CompletableFuture.completedStage(false);
+        }
+        long chosenBefore = moves.chosen();
+        CompletionStage<Boolean> changed = CompletableFuture.completedStage(false);
+        changed = orElse(changed, sums.unmeasured() > 0, () -> moves.measure(view));
+        changed = orElse(changed, sums.extra() > 0, () -> moves.dropExtras(view, balance(sums)));
+        changed =
+                orElse(
+                        changed,
+                        mayReceive,
+                        () -> {
+                            long deficitBytes = balance.deficitBytes();
+                            CompletionStage<Boolean> moved = moves.move(view, balance);
+                            setPending(
+                                    moves.batchBytes() == 0
+                                            ? 0
+                                            : Math.max(deficitBytes, moves.batchBytes()));
+                            return moved;
+                        });
+        return changed.whenComplete(
+                (isChanged, failure) -> {
+                    if (moves.chosen() == chosenBefore) {
+                        fruitlessForSegments = state;
+                        setPending(0);
+                    }
+                });
+    }
+
+    /** Runs the next kind of work if it is due and the earlier kinds have changed nothing. */
+    private CompletionStage<Boolean> orElse(
+            CompletionStage<Boolean> earlier,
+            boolean isDue,
+            Supplier<CompletionStage<Boolean>> work) {
+        return earlier.thenCompose(
+                isChanged ->
+                        isChanged || !isDue
+                                ? CompletableFuture.completedStage(isChanged)
+                                : store.onWorker(work).thenCompose(started -> started));
+    }
+
+    /**
+     * While rebalancing has to wait, finds out whether there is work, and raises the level for it.
+     */
+    private CompletionStage<Boolean> prepare(ClusterLoad.Sums sums) {
+        ClusterMetadata view = sums.view();
+        SegmentBalance balance = balance(sums);
+        boolean needsLevel = view.featureLevel() < FeatureLevel.OPERATIONS;
+        List<Object> state = List.of(stateOf(sums), mayRaiseLevel);
+        if (!state.equals(searchedWhileWaiting)) {
+            searchedWhileWaiting = state;
+            pendingBytes =
+                    balance.mayReceive() && moves.hasAny(view, balance)
+                            ? Math.max(1, balance.deficitBytes())
+                            : 0;
+            // The node that has seen a node join is rarely the one that will receive its segments.
+            hasWorkForAnyNode =
+                    needsLevel
+                            && mayRaiseLevel
+                            && liveNodes.get().stream()
+                                    .map(node -> balance(sums, node))
+                                    .anyMatch(
+                                            other ->
+                                                    other.mayReceive()
+                                                            && moves.hasAny(view, other));
+        }
+        if (!needsLevel || !obstacle.isEmpty()) {
+            return CompletableFuture.completedStage(false);
+        }
+        if (!mayRaiseLevel) {
+            levelObstacle =
+                    "feature level 8; restart a node with --rebalance-rate to move the cluster to it";
+            return CompletableFuture.completedStage(false);
+        }
+        if (pendingLeaders == 0 && sums.extra() == 0 && !hasWorkForAnyNode) {
+            return CompletableFuture.completedStage(false);
+        }
+        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.OPERATIONS))
+                .thenApply(
+                        outcome -> {
+                            levelObstacle =
+                                    outcome.isApplied()
+                                            ? ""
+                                            : "feature level 8: " + causeOf(outcome);
+                            return false;
+                        });
+    }
+
+    private void setPending(long bytes) {
+        if ((bytes > 0) != isReceiving) {
+            isReceiving = bytes > 0;
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    isReceiving
+                            ? "rebalancing is moving about {0} MiB of sealed segments to this node"
+                            : "rebalancing has no more segments to move to this node",
+                    Long.toString((bytes >> 20) + 1));
+        }
+        pendingBytes = bytes;
+    }
+
+    /**
+     * Everything on which the choice of segments depends, with the free space rounded to about 10%.
+     */
+    private List<Object> stateOf(ClusterLoad.Sums sums) {
+        var room = new TreeMap<Integer, Long>();
+        disks.get()
+                .forEach(
+                        (node, disk) ->
+                                room.put(
+                                        node,
+                                        Math.round(10 * Math.log1p((double) disk.freeBytes()))));
+        return List.of(
+                sums.bytes(),
+                sums.unmeasured(),
+                sums.lacking(),
+                sums.extra(),
+                sums.misplaced(),
+                sums.view().traits(),
+                Set.copyOf(liveNodes.get()),
+                room,
+                Math.floorDiv(scheduler.nanoTime(), SEARCH_NANOS_MAX));
+    }
+
+    private SegmentBalance balance(ClusterLoad.Sums sums) {
+        return balance(sums, self.nodeId());
+    }
+
+    private SegmentBalance balance(ClusterLoad.Sums sums, int node) {
+        return new SegmentBalance(sums, node, liveNodes.get(), disks.get(), options.slackBytes());
+    }
+
+    private CompletionStage<?> onWorker(Supplier<CompletionStage<?>> work) {
+        if (isStopped) {
+            return CompletableFuture.completedStage(null);
+        }
+        return store.onWorker(work)
+                .thenCompose(started -> started)
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null && !isStopped) {
+                                LOG.log(
+                                        System.Logger.Level.ERROR,
+                                        "a round of rebalancing failed",
+                                        failure);
+                            }
+                        });
+    }
+
+    static String causeOf(Outcome outcome) {
+        return outcome instanceof Outcome.Refused refused
+                ? refused.message()
+                : "the cluster did not answer in time";
+    }
+}

@@ -1,0 +1,396 @@
+package io.walrus.node.replica;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OperationsCommand;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.FailureLog;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out this node's share of the work on sealed segments: it records missing sizes, removes
+ * extra replicas and moves segments here. Each method handles one limited batch, and completes with
+ * whether it changed anything.
+ *
+ * <p>A move copies the segment, adds the new replica to the metadata, and only then drops the old
+ * one. If it is interrupted in between, the segment has an extra replica, which is removed like any
+ * other. The node that has lost a replica deletes its files itself ({@link ReplicaRepair}).
+ *
+ * <p>One batch runs at a time. It starts on a storage worker, because it may visit every topic.
+ */
+final class SegmentMoves {
+    private static final int BATCH_MAX = 256;
+
+    /** A sealed segment in the view by which it was chosen, and the replica that it will lose. */
+    private record Choice(TopicMetadata topic, SegmentMetadata segment, int loser) {
+        StoredSegment stored() {
+            return StoredSegment.of(topic, segment.number());
+        }
+
+        long count() {
+            return segment.count().orElseThrow();
+        }
+    }
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final SegmentCopier copier;
+    private final ReplicaRepair repair;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final Supplier<SegmentBalance> currentBalance;
+    private final Throttle throttle;
+    private final FailureLog failures = new FailureLog(() -> "rebalancing");
+    private final SplittableRandom random;
+    private final LongAdder movedBytes = new LongAdder();
+    private final LongAdder movedSegments = new LongAdder();
+    private final LongAdder droppedReplicas = new LongAdder();
+
+    /** The last topic that the search for moves has visited. */
+    private String searchedUpTo = "";
+
+    private final LongAdder chosen = new LongAdder();
+    private volatile long batchBytes;
+    private volatile boolean isStopped;
+
+    SegmentMoves(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            Replication replication,
+            Supplier<Set<Integer>> liveNodes,
+            Supplier<SegmentBalance> currentBalance,
+            Throttle throttle) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.copier = replication.copier();
+        this.repair = replication.repair();
+        this.liveNodes = liveNodes;
+        this.currentBalance = currentBalance;
+        this.throttle = throttle;
+        this.random = new SplittableRandom(self.nodeId());
+    }
+
+    /** Records the sizes of segments that were sealed below feature level 5. */
+    CompletionStage<Boolean> measure(ClusterMetadata view) {
+        Set<Integer> live = liveNodes.get();
+        return runAll(
+                choose(
+                        view.topics().values().stream(),
+                        false,
+                        (topic, segment) ->
+                                segment.size().isEmpty()
+                                                && isResponsible(view, topic, segment, live)
+                                        ? Optional.of(self.nodeId())
+                                        : Optional.empty()),
+                choice ->
+                        store.sizeForSeal(view, choice.stored(), choice.count())
+                                .thenCompose(
+                                        size ->
+                                                size.isEmpty()
+                                                        ? CompletableFuture.completedStage(false)
+                                                        : recordSize(choice, size.get())));
+    }
+
+    /** Repeating the seal of a sealed segment changes nothing but a missing size. */
+    private CompletionStage<Boolean> recordSize(Choice choice, SegmentSize size) {
+        SegmentId id = choice.stored().id();
+        var seal =
+                new MetadataCommand.CompleteSeal(
+                        id,
+                        choice.segment().epoch(),
+                        self.storeId(),
+                        choice.count(),
+                        CursorPosition.START,
+                        Optional.empty());
+        return metadata.propose(new MetadataCommand.SealWithSize(seal, id, size))
+                .thenApply(Outcome::isApplied);
+    }
+
+    /** Removes one replica from each segment that has too many on live nodes. */
+    CompletionStage<Boolean> dropExtras(ClusterMetadata view, SegmentBalance balance) {
+        Set<Integer> live = liveNodes.get();
+        return runAll(
+                choose(
+                        view.topics().values().stream(),
+                        true,
+                        (topic, segment) -> {
+                            List<Integer> holders = liveHolders(view, segment, live);
+                            if (holders.size() <= view.replicasOf(topic)
+                                    || !isResponsible(view, topic, segment, live)) {
+                                return Optional.empty();
+                            }
+                            int loser = balance.leastUseful(holders);
+                            balance.assume(loser, -ClusterLoad.bytesOf(segment));
+                            return Optional.of(loser);
+                        }),
+                choice ->
+                        dropExtra(
+                                choice,
+                                SegmentBalance.without(
+                                        liveHolders(view, choice.segment(), live),
+                                        choice.loser())));
+    }
+
+    /** The replica that goes may be the only intact one, so one of the others is read first. */
+    private CompletionStage<Boolean> dropExtra(Choice choice, List<Integer> kept) {
+        List<Integer> nearestFirst =
+                kept.stream().sorted(Comparator.comparing(node -> node != self.nodeId())).toList();
+        return copier.checkEnds(choice.stored(), choice.count(), kept)
+                .thenCompose(
+                        complete ->
+                                copier.findWhole(
+                                        choice.stored(),
+                                        choice.count(),
+                                        nearestFirst,
+                                        pace(choice)))
+                .thenCompose(
+                        whole ->
+                                drop(
+                                        choice,
+                                        choice.segment().copies().stream()
+                                                .filter(copy -> kept.contains(copy.node()))
+                                                .toList()))
+                .thenApply(
+                        isDropped -> {
+                            droppedReplicas.add(isDropped ? 1 : 0);
+                            return isDropped;
+                        });
+    }
+
+    /** Whether any segment should move here. */
+    boolean hasAny(ClusterMetadata view, SegmentBalance balance) {
+        return view.topics().values().stream()
+                .anyMatch(
+                        topic ->
+                                topic.segments().stream()
+                                        .anyMatch(
+                                                segment ->
+                                                        balance.sourceOf(topic, segment)
+                                                                .isPresent()));
+    }
+
+    /** Moves segments to this node. The search continues where the last one ended. */
+    CompletionStage<Boolean> move(ClusterMetadata view, SegmentBalance balance) {
+        String after = searchedUpTo + "\0";
+        List<Choice> batch =
+                choose(
+                        Stream.concat(
+                                view.topics().tailMap(after).values().stream(),
+                                view.topics().headMap(after).values().stream()),
+                        true,
+                        (topic, segment) -> {
+                            Optional<Integer> source = balance.sourceOf(topic, segment);
+                            source.ifPresent(
+                                    node -> {
+                                        balance.assume(node, -ClusterLoad.bytesOf(segment));
+                                        balance.assume(self.nodeId(), ClusterLoad.bytesOf(segment));
+                                        searchedUpTo = topic.name();
+                                    });
+                            return source;
+                        });
+        batchBytes =
+                batch.stream().mapToLong(choice -> ClusterLoad.bytesOf(choice.segment())).sum();
+        return runAll(batch, this::move);
+    }
+
+    private CompletionStage<Boolean> move(Choice choice) {
+        var here = new Replica(self.nodeId(), self.storeId());
+        List<Replica> kept =
+                Stream.concat(
+                                choice.segment().copies().stream()
+                                        .filter(
+                                                copy ->
+                                                        copy.node() != choice.loser()
+                                                                && copy.isIn(metadata.view())),
+                                Stream.of(here))
+                        .toList();
+        return repair.addReplica(
+                        choice.stored(),
+                        choice.count(),
+                        choice.loser(),
+                        pace(choice),
+                        () -> store.onWorker(() -> isStillUseful(choice)))
+                .thenCompose(
+                        isAdded ->
+                                isAdded
+                                        ? drop(choice, kept)
+                                        : CompletableFuture.completedStage(false))
+                .thenApply(
+                        isMoved -> {
+                            if (isMoved) {
+                                movedSegments.increment();
+                                movedBytes.add(ClusterLoad.bytesOf(choice.segment()));
+                            }
+                            return isMoved;
+                        });
+    }
+
+    /** Other nodes may have relieved the same node during the copy. */
+    private boolean isStillUseful(Choice choice) {
+        return isUnchanged(choice)
+                && currentBalance.get().sourceOf(choice.topic(), choice.segment()).isPresent();
+    }
+
+    private CompletionStage<Boolean> drop(Choice choice, List<Replica> kept) {
+        var dropped =
+                new Replica(choice.loser(), choice.segment().storeOf(choice.loser()).orElseThrow());
+        if (!kept.stream().allMatch(copy -> liveNodes.get().contains(copy.node()))) {
+            return CompletableFuture.completedStage(false);
+        }
+        return metadata.propose(
+                        new OperationsCommand.DropReplica(
+                                choice.stored().id(), choice.topic().id(), dropped, kept))
+                .thenApply(Outcome::isApplied);
+    }
+
+    /** A slow copy gives way as soon as its segment changes, since that may call for a repair. */
+    private SegmentCopier.Pace pace(Choice choice) {
+        return new SegmentCopier.Pace(
+                Optional.of(throttle),
+                () -> {
+                    if (!isUnchanged(choice)) {
+                        throw new CancellationException(
+                                "the replicas of " + choice.stored() + " have changed");
+                    }
+                });
+    }
+
+    private boolean isUnchanged(Choice choice) {
+        ClusterMetadata view = metadata.view();
+        return !isStopped
+                && liveNodes.get().contains(choice.loser())
+                && choice.stored()
+                        .knownIn(view)
+                        .filter(
+                                now ->
+                                        now.copies().equals(choice.segment().copies())
+                                                && now.holders(view).size()
+                                                        >= view.replicasOf(choice.topic()))
+                        .isPresent();
+    }
+
+    /** One holder acts for each segment, so that the nodes share the work without repeating it. */
+    private boolean isResponsible(
+            ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment, Set<Integer> live) {
+        List<Integer> holders = liveHolders(view, segment, live);
+        return !holders.isEmpty()
+                && holders.get(Math.floorMod(topic.id() + segment.number(), holders.size()))
+                        == self.nodeId();
+    }
+
+    private static List<Integer> liveHolders(
+            ClusterMetadata view, SegmentMetadata segment, Set<Integer> live) {
+        return segment.holders(view).stream().filter(live::contains).toList();
+    }
+
+    /**
+     * Collects a batch. The search starts at a random segment of each topic, so that new nodes
+     * rarely compete for the same one, and one that keeps failing does not hold up the others.
+     *
+     * @param readsEntries whether the batch must fit into the memory for background copies
+     */
+    private List<Choice> choose(
+            Stream<TopicMetadata> topics,
+            boolean readsEntries,
+            BiFunction<TopicMetadata, SegmentMetadata, Optional<Integer>> loserOf) {
+        List<Choice> batch = new ArrayList<>();
+        long weight = 0;
+        for (Iterator<TopicMetadata> each = topics.iterator(); each.hasNext(); ) {
+            TopicMetadata topic = each.next();
+            List<SegmentMetadata> segments = topic.segments();
+            int first = random.nextInt(segments.size());
+            for (int i = 0; i < segments.size(); i++) {
+                SegmentMetadata segment = segments.get((first + i) % segments.size());
+                Optional<Integer> loser =
+                        ClusterLoad.isMovable(segment)
+                                ? loserOf.apply(topic, segment)
+                                : Optional.empty();
+                if (loser.isPresent()) {
+                    batch.add(new Choice(topic, segment, loser.get()));
+                    weight += readsEntries ? SegmentCopier.weightOf(segment) : 0;
+                }
+                if (batch.size() == BATCH_MAX || weight >= SegmentCopier.WEIGHT_MAX) {
+                    return batch;
+                }
+            }
+        }
+        return batch;
+    }
+
+    private CompletionStage<Boolean> runAll(
+            List<Choice> batch, Function<Choice, CompletionStage<Boolean>> work) {
+        chosen.add(batch.size());
+        CompletionStage<Boolean> any = CompletableFuture.completedStage(false);
+        for (Choice choice : batch) {
+            any =
+                    any.thenCombine(
+                            work.apply(choice)
+                                    .handle((isDone, failure) -> ended(choice, failure) && isDone),
+                            Boolean::logicalOr);
+        }
+        return any;
+    }
+
+    private boolean ended(Choice choice, @Nullable Throwable failure) {
+        if (failure == null) {
+            failures.succeeded();
+        } else if (!(failure.getCause() instanceof CancellationException) && isUnchanged(choice)) {
+            failures.failed(choice.stored() + ": " + Refusals.of(failure).message());
+        }
+        return failure == null;
+    }
+
+    void stop() {
+        isStopped = true;
+    }
+
+    /** The number of segments in all batches so far, whatever became of them. */
+    long chosen() {
+        return chosen.sum();
+    }
+
+    /** The size of the last batch of moves. */
+    long batchBytes() {
+        return batchBytes;
+    }
+
+    long movedBytes() {
+        return movedBytes.sum();
+    }
+
+    long movedSegments() {
+        return movedSegments.sum();
+    }
+
+    long droppedReplicas() {
+        return droppedReplicas.sum();
+    }
+}
