@@ -55,8 +55,10 @@ final class ClusterNodesCommand implements Runnable {
         optional.put("LEADS", node -> Optional.ofNullable(node.partitionsLed()));
         optional.put("STORED", node -> Optional.ofNullable(node.storedBytes()).map(ByteSize::text));
         optional.put("FREE", node -> Optional.ofNullable(node.freeBytes()).map(ByteSize::text));
-        optional.put("RAFT TLS", node -> Optional.ofNullable(node.raftTls()).map(isOn -> isOn ? "yes" : "no"));
-optional.values()
+        optional.put(
+                "RAFT TLS",
+                node -> Optional.ofNullable(node.raftTls()).map(isOn -> isOn ? "yes" : "no"));
+        optional.values()
                 .removeIf(
                         column ->
                                 cluster.nodes().values().stream()

@@ -55,7 +55,8 @@ record ClusterView(
             String zone,
             Long partitionsLed,
             Long storedBytes,
-            Long freeBytes, Boolean raftTls) {
+            Long freeBytes,
+            Boolean raftTls) {
 
         /** The client address, with a host that can be reached where it names any interface. */
         String reachableAddress() {
@@ -88,7 +89,8 @@ record ClusterView(
                             node.getString("zone"),
                             usage.getLong("partitions_led"),
                             usage.getLong("stored_bytes"),
-                            usage.getLong("free_bytes"), node.getBoolean("raft_tls")));
+                            usage.getLong("free_bytes"),
+                            node.getBoolean("raft_tls")));
         }
         Map<Integer, Long> replicated = new TreeMap<>();
         JsonObject replication = object(metrics, "replication");

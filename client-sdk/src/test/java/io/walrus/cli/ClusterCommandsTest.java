@@ -212,7 +212,9 @@ class ClusterCommandsTest extends CliAtServer {
         assertThat(
                         new ClusterView.Node(
                                         "10.1.2.3:6000",
-                                        "0.0.0.0:8080", null, null,
+                                        "0.0.0.0:8080",
+                                        null,
+                                        null,
                                         null,
                                         null,
                                         null,
@@ -222,7 +224,9 @@ class ClusterCommandsTest extends CliAtServer {
         assertThat(
                         new ClusterView.Node(
                                         "10.1.2.3:6000",
-                                        "10.9.9.9:8080", null, null,
+                                        "10.9.9.9:8080",
+                                        null,
+                                        null,
                                         null,
                                         null,
                                         null,

@@ -3,7 +3,6 @@ package io.walrus.node.observe;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -64,10 +63,10 @@ public final class NodeMetrics implements StorageObserver {
     private final Counter rollovers;
     private final Counter failed;
     private final Counter fenced;
-    private final MultiGauge lags;
+    private final GaugeRows lags;
     private final GroupGauges groups;
-    private final MultiGauge kafkaLags;
-    private final MultiGauge kafkaPartitionLags;
+    private final GaugeRows kafkaLags;
+    private final GaugeRows kafkaPartitionLags;
 
     public NodeMetrics(NodeStatus status, EventLog events) {
         this(status, events, new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
@@ -92,9 +91,9 @@ public final class NodeMetrics implements StorageObserver {
         rollovers = counter(MetricName.ROLLOVERS);
         failed = counter(MetricName.APPENDS_FAILED);
         fenced = counter(MetricName.FENCED_WRITES);
-        lags = multiGauge(MetricName.CURSOR_LAG);
-        kafkaLags = multiGauge(MetricName.KAFKA_GROUP_LAG);
-        kafkaPartitionLags = multiGauge(MetricName.KAFKA_GROUP_PARTITION_LAG_MAX);
+        lags = new GaugeRows(registry, MetricName.CURSOR_LAG);
+        kafkaLags = new GaugeRows(registry, MetricName.KAFKA_GROUP_LAG);
+        kafkaPartitionLags = new GaugeRows(registry, MetricName.KAFKA_GROUP_PARTITION_LAG_MAX);
         groups = new GroupGauges(registry);
         count(MetricName.APPENDED_ENTRIES, node -> entries.sum());
         count(MetricName.REPEATED_ENTRIES, node -> repeats.sum());
@@ -179,10 +178,6 @@ public final class NodeMetrics implements StorageObserver {
             gauge(MetricName.MEMORY_USED, tags, node -> node.memory().budget(use).usedBytes());
             gauge(MetricName.MEMORY_WAITING, tags, node -> node.memory().budget(use).waiting());
         }
-    }
-
-    private MultiGauge multiGauge(MetricName name) {
-        return MultiGauge.builder(name.id).description(name.help).register(registry);
     }
 
     private Timer timer(MetricName name) {
@@ -297,30 +292,29 @@ public final class NodeMetrics implements StorageObserver {
         show(kafkaLags, kafkaGroups, KafkaGroupLag::lag);
         show(kafkaPartitionLags, kafkaGroups, KafkaGroupLag::partitionLagMax);
         groups.show(reports);
-        lags.register(
+        lags.show(
                 cursors.stream()
                         .map(
                                 lag ->
-                                        MultiGauge.Row.of(
+                                        new GaugeRows.Row(
                                                 labelsOf(lag.topic()).and("cursor", lag.cursor()),
                                                 lag.lag()))
-                        .toList(),
-                true);
+                        .toList());
     }
 
     /**
      * A group whose lag is not completely known has no row, because a partial sum would mislead.
      */
     private static void show(
-            MultiGauge gauge,
+            GaugeRows gauge,
             List<KafkaGroupLag> groups,
             Function<KafkaGroupLag, OptionalLong> value) {
-        var rows = new ArrayList<MultiGauge.Row<?>>();
+        var rows = new ArrayList<GaugeRows.Row>();
         for (KafkaGroupLag group : groups) {
             Tags labels = Tags.of("group", group.group(), "topic", group.topic());
-            value.apply(group).ifPresent(lag -> rows.add(MultiGauge.Row.of(labels, lag)));
+            value.apply(group).ifPresent(lag -> rows.add(new GaugeRows.Row(labels, lag)));
         }
-        gauge.register(rows, true);
+        gauge.show(rows);
     }
 
     /** The labels for {@code orders} or {@code orders@2}; the former has an empty partition. */

@@ -198,8 +198,14 @@ public final class NodeReports {
         ObjectNode nodes = membership.putObject("nodes");
         ClusterMetadata now = view.get();
         now.nodes().forEach((id, node) -> nodes.set(id.toString(), address(now, node)));
-        status.encrypted().forEach((id, isEncrypted) -> { if (nodes.get(id.toString()) instanceof ObjectNode row) { row.put("raft_tls", isEncrypted); } });
-    return config;
+        status.encrypted()
+                .forEach(
+                        (id, isEncrypted) -> {
+                            if (nodes.get(id.toString()) instanceof ObjectNode row) {
+                                row.put("raft_tls", isEncrypted);
+                            }
+                        });
+        return config;
     }
 
     private static ObjectNode address(ClusterMetadata now, NodeMetadata node) {
