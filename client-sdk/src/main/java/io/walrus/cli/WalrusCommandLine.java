@@ -137,6 +137,8 @@ public final class WalrusCommandLine {
                 .addSubcommand(cursorCommand())
                 .addSubcommand(groupCommand())
                 .addSubcommand(new ClusterCommand())
+                .addSubcommand(new CreateBackupCommand())
+                .addSubcommand(new RestoreBackupCommand())
                 .addSubcommand(new StatCommand(System::nanoTime))
                 .addSubcommand(new BenchCommand())
                 .addSubcommand(new CompletionCommand());

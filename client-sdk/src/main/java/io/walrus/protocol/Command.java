@@ -58,6 +58,9 @@ public sealed interface Command extends Request {
     /** A command about records, topic offsets or partitions. See {@link RecordCommand}. */
     non-sealed interface OnRecords extends OnTopic {}
 
+    /** A command for backups and restores. See {@link BackupCommand}. */
+    non-sealed interface OfBackups extends Command {}
+
     /** A command with a prefix. See {@link PinnedCommand}. */
     non-sealed interface Prefixed extends OnTopic {}
 
@@ -439,7 +442,6 @@ public sealed interface Command extends Request {
      */
     record Leave(boolean force) implements Command {
 
-        /** How it is written: {@code safe} or {@code force}. */
         String how() {
             return force ? "force" : "safe";
         }
@@ -456,7 +458,6 @@ public sealed interface Command extends Request {
             Range.node(node);
         }
 
-        /** How it is written: {@code safe} or {@code force}. */
         String how() {
             return force ? "force" : "safe";
         }

@@ -65,6 +65,7 @@ public final class CommandWriter {
                         || verb == Verb.APPENDR
                         || verb == Verb.APPENDTO
                         || verb == Verb.BATCHTO
+                        || verb == Verb.LOAD
                         || verb.access() == Verb.Access.NODES;
         return copiesEntries ? FrameParser.MARGIN_BYTES : 0;
     }
@@ -91,6 +92,9 @@ public final class CommandWriter {
         if (command.unpinned() instanceof RecordCommand.Append records) {
             int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) records.topic().length();
+        }
+        if (command instanceof BackupCommand.Load load) {
+            return SMALL_BODY_BYTES_MAX + excessLength(load.partition());
         }
         if (command instanceof Command.Auth auth) {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();

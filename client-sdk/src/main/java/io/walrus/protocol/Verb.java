@@ -420,7 +420,12 @@ public enum Verb {
 
     WAITANY(RecordVerbs.WAITANY),
     CURSDEL(RecordVerbs.CURSDEL),
-    GROUPMOV(GroupVerbs.GROUPMOV);
+    GROUPMOV(GroupVerbs.GROUPMOV),
+    CATALOG(BackupVerbs.CATALOG),
+    SNAPSHOT(BackupVerbs.SNAPSHOT),
+    DUMP(BackupVerbs.DUMP),
+    RESTORE(BackupVerbs.RESTORE),
+    LOAD(BackupVerbs.LOAD);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

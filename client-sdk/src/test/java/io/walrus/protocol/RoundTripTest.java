@@ -206,6 +206,21 @@ class RoundTripTest {
                 Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
                 topic.map(RecordCommand.Commits::new),
+                offset.map(BackupCommand.Catalog::new),
+                topic.map(BackupCommand.Snapshot::new),
+                Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
+                topic.map(text -> new BackupCommand.Restore(Buffer.buffer(text))),
+                Combinators.combine(topic, offset, segment)
+                        .as(
+                                (partition, id, number) ->
+                                        new BackupCommand.Load(
+                                                partition,
+                                                id,
+                                                3,
+                                                number,
+                                                9,
+                                                7,
+                                                List.of(Buffer.buffer("a b"), Buffer.buffer()))),
                 topic.map(RecordCommand.SharedCursor::new),
                 topic.map(RecordCommand.KafkaGroups::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),

@@ -23,7 +23,8 @@ import org.pcollections.TreePSet;
  *
  * @param clusterId the id of the cluster; empty until the cluster is founded
  * @param version the number of commands applied, including refused ones, plus one for each
- *     partition after the first that was ever created
+ *     partition after the first that was ever created; a restore raises it above the ids in the
+ *     backup
  * @param replicationFactor the target number of replicas per segment, if there are enough nodes
  * @param ackQuorum the number of replicas that must store an entry before it is acknowledged, if
  *     the segment has that many
@@ -40,6 +41,7 @@ import org.pcollections.TreePSet;
  * @param retention the retention rule for topics that have no rule of their own
  * @param kafkaAddresses the addresses that nodes advertise to Kafka clients, by node id
  * @param traits what nodes have reported about themselves, by node id; see {@link #traitsOf}
+ * @param restore the restore from a backup that has begun and not finished, if any
  */
 public record ClusterMetadata(
         String clusterId,
@@ -55,7 +57,8 @@ public record ClusterMetadata(
         int featureLevel,
         RetentionRule retention,
         SortedMap<Integer, KafkaAddress> kafkaAddresses,
-        SortedMap<Integer, NodeTraits> traits) {
+        SortedMap<Integer, NodeTraits> traits,
+        Optional<PendingRestore> restore) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -129,12 +132,14 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 Collections.emptySortedMap(),
-                Collections.emptySortedMap());
+                Collections.emptySortedMap(),
+                Optional.empty());
     }
 
     public ClusterMetadata {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(retention, "retention");
+        Objects.requireNonNull(restore, "restore");
         nodes = shared(nodes);
         draining = draining instanceof PSortedSet<Integer> same ? same : TreePSet.from(draining);
         topics = shared(topics);
@@ -343,7 +348,8 @@ public record ClusterMetadata(
                 level,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata founded(MetadataCommand.FoundCluster by) {
@@ -361,7 +367,8 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata withReplicationFactor(int replicas) {
@@ -379,7 +386,8 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata withRetention(RetentionRule rule) {
@@ -397,7 +405,8 @@ public record ClusterMetadata(
                 featureLevel,
                 rule,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata withNodes(
@@ -416,7 +425,8 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata withKafkaAddress(int nodeId, Optional<KafkaAddress> address) {
@@ -436,7 +446,8 @@ public record ClusterMetadata(
                 address.isPresent()
                         ? with(kafkaAddresses, nodeId, address.get())
                         : without(kafkaAddresses, nodeId),
-                traits);
+                traits,
+                restore);
     }
 
     ClusterMetadata withTraits(int nodeId, NodeTraits next) {
@@ -454,9 +465,27 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                next.equals(NodeTraits.NONE)
-                        ? without(traits, nodeId)
-                        : with(traits, nodeId, next));
+                next.equals(NodeTraits.NONE) ? without(traits, nodeId) : with(traits, nodeId, next),
+                restore);
+    }
+
+    ClusterMetadata withRestore(Optional<PendingRestore> next, long newVersion) {
+        return new ClusterMetadata(
+                clusterId,
+                newVersion,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                kafkaAddresses,
+                traits,
+                next);
     }
 
     /** Applies a change to every partition of the topic that the given one belongs to. */
@@ -488,7 +517,8 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 
     private ClusterMetadata withProposals(SortedMap<Integer, ProposalHistory> newProposals) {
@@ -506,6 +536,7 @@ public record ClusterMetadata(
                 featureLevel,
                 retention,
                 kafkaAddresses,
-                traits);
+                traits,
+                restore);
     }
 }

@@ -32,6 +32,11 @@ final class Commands {
     private Commands() {}
 
     static Transition apply(ClusterMetadata state, MetadataCommand command) {
+        if (state.restore().isPresent()
+                && (command instanceof CreateTopic
+                        || command instanceof PartitionCommand.CreatePartitionedTopic)) {
+            return RestoreCommands.refuseCreation(state);
+        }
         if (command instanceof FoundCluster found) {
             return NodeCommands.found(state, found);
         }
@@ -118,6 +123,15 @@ final class Commands {
         }
         if (command instanceof OperationsCommand.DeleteCursor delete) {
             return TopicCommands.deleteCursor(state, delete);
+        }
+        if (command instanceof OperationsCommand.BeginRestore begin) {
+            return RestoreCommands.begin(state, begin);
+        }
+        if (command instanceof OperationsCommand.StagePartition stage) {
+            return RestoreCommands.stage(state, stage);
+        }
+        if (command instanceof OperationsCommand.FinishRestore finish) {
+            return RestoreCommands.finish(state, finish);
         }
         if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);

@@ -54,4 +54,64 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
             return Optional.of(topic);
         }
     }
+
+    /**
+     * Begins a {@link PendingRestore} and applies the backup's cluster settings. The command is
+     * refused if the cluster has a topic or is restoring another backup. No topic can be created
+     * until the restore has finished.
+     *
+     * @param version the metadata version of the source. Topics keep their ids, because dead
+     *     letters and the state of groups refer to them, so new ids must start above it
+     */
+    record BeginRestore(
+            String backupId,
+            long version,
+            long epochFloor,
+            int replicationFactor,
+            RetentionRule retention)
+            implements OperationsCommand {
+        private static final long NUMBER_MAX = 1L << 58;
+
+        public BeginRestore {
+            Objects.requireNonNull(backupId, "backupId");
+            Objects.requireNonNull(retention, "retention");
+            if (replicationFactor < 1 || replicationFactor > ClusterMetadata.REPLICAS_MAX) {
+                throw new IllegalArgumentException(
+                        "the replication factor must be between 1 and %d, got %d"
+                                .formatted(ClusterMetadata.REPLICAS_MAX, replicationFactor));
+            }
+            if (Math.min(version, epochFloor) < 0 || Math.max(version, epochFloor) > NUMBER_MAX) {
+                throw new IllegalArgumentException(
+                        "the version and the epoch must be between 0 and %d, got %d and %d"
+                                .formatted(NUMBER_MAX, version, epochFloor));
+            }
+        }
+    }
+
+    /**
+     * Adds a partition to the pending restore, or replaces it. Segments that were staged before the
+     * partition's first one are kept, so a long partition can be staged in several steps.
+     *
+     * @param partition its sealed segments must be stored already, and its last one must be open
+     */
+    record StagePartition(String backupId, TopicMetadata partition) implements OperationsCommand {
+        public StagePartition {
+            Objects.requireNonNull(backupId, "backupId");
+            Objects.requireNonNull(partition, "partition");
+        }
+    }
+
+    /**
+     * Turns all staged partitions into topics at once.
+     *
+     * @param partitions the number of partitions in the backup
+     * @param lostSegments the number of segments that the backup lacks; the command is refused if
+     *     more are lost, as happens when nodes are replaced during the restore
+     */
+    record FinishRestore(String backupId, int partitions, int lostSegments)
+            implements OperationsCommand {
+        public FinishRestore {
+            Objects.requireNonNull(backupId, "backupId");
+        }
+    }
 }

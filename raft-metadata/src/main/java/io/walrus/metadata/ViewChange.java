@@ -33,7 +33,8 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
         if (next.nodes() != before.nodes()
                 || next.draining() != before.draining()
                 || next.traits() != before.traits()
-                || command instanceof MetadataCommand.SetReplicas) {
+                || command instanceof MetadataCommand.SetReplicas
+                || command instanceof OperationsCommand.FinishRestore) {
             return whole(next);
         }
         Set<String> names = new TreeSet<>();

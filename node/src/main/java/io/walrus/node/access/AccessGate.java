@@ -125,6 +125,7 @@ public final class AccessGate {
     private static Reply forbidden(Grants grants, Command command) {
         String what =
                 command instanceof Command.OnTopic onTopic
+                                && command.verb().access() != Verb.Access.ADMIN_ON_ALL
                         ? command.verb() + " on topic " + onTopic.topic()
                         : command.verb() + ", which requires the 'admin' right on *";
         return new Reply.Err(

@@ -11,6 +11,7 @@ import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
@@ -273,6 +274,7 @@ final class RequestDispatcher {
             case FACTOR -> router.setReplicas((Command.Factor) command, answer);
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
+            case CATALOG, RESTORE, LOAD -> router.backup((BackupCommand) command, isPeer, answer);
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
             default -> route((Command.OnTopic) command, answer);
         }

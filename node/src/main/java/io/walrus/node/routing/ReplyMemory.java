@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.RecordCommand;
@@ -131,6 +132,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof RecordCommand.Read read) {
             return read.maxBytes();
+        } else if (command instanceof BackupCommand.Dump dump) {
+            return dump.maxBytes();
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return records.take().maxBytes();
         } else if (command instanceof RecordCommand.Get get) {
@@ -156,6 +159,8 @@ public final class ReplyMemory {
             return new Command.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof Command.ReadTimed read) {
             return new Command.ReadTimed(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof BackupCommand.Dump dump) {
+            return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
         } else if (command instanceof RecordCommand.Read read) {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof GroupCommand.TakeRecords records) {

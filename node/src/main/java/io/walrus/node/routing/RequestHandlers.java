@@ -20,6 +20,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -52,6 +53,7 @@ final class RequestHandlers {
     private final LongTakes longTakes;
     private final LongPolls longPolls;
     private final ReplyMemory replyMemory;
+    private final Restores restores;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
     RequestHandlers(
@@ -77,6 +79,8 @@ final class RequestHandlers {
         this.changes = changes;
         this.longPolls = longPolls;
         this.rollover = rollover;
+        this.restores =
+                new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
         this.forwarder = new RequestForwarder(self, metadata, peers, reads, waiting, clockNanos);
 
         var places = new ReadHandlers(forwarder, metadata, store, reads, cursors);
@@ -93,6 +97,9 @@ final class RequestHandlers {
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);
 
+        var backups = new BackupHandlers(forwarder, metadata, reads, cursors, replicas);
+        on(BackupCommand.Snapshot.class, backups::snapshot);
+        on(BackupCommand.Dump.class, backups::dump);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
         on(RecordCommand.Commits.class, commits::commits);
         on(RecordCommand.KafkaGroups.class, commits::groups);
@@ -222,6 +229,10 @@ final class RequestHandlers {
     void wake(String topic) {
         longPolls.lookAgain(topic);
         longTakes.lookAgain(topic);
+    }
+
+    Restores restores() {
+        return restores;
     }
 
     /** The TAKE requests that wait for entries. */

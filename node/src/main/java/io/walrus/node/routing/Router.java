@@ -6,14 +6,17 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -174,6 +177,25 @@ public final class Router {
     /** Sets how many replicas segments are to have, where their topic has no number of its own. */
     public void setReplicas(Command.Factor factor, Consumer<Reply> answer) {
         changes.setReplicas(factor, answer);
+    }
+
+    /** Answers CATALOG, RESTORE and LOAD, which are not about an existing topic. */
+    public void backup(BackupCommand command, boolean isForwarded, Consumer<Reply> answer) {
+        CompletableFuture.completedStage(command)
+                .thenCompose(request -> backup(request, isForwarded))
+                .whenComplete(
+                        (reply, failure) ->
+                                answer.accept(failure == null ? reply : Refusals.of(failure)));
+    }
+
+    private CompletionStage<Reply> backup(BackupCommand command, boolean isForwarded) {
+        Restores restores = handlers.get().restores();
+        if (command instanceof BackupCommand.Load load) {
+            return restores.load(load, isForwarded);
+        }
+        return command instanceof BackupCommand.Restore step
+                ? restores.step(step, isForwarded)
+                : BackupHandlers.catalog(metadata, (BackupCommand.Catalog) command);
     }
 
     /** Sets how much is kept of the topics that have no rule of their own. */

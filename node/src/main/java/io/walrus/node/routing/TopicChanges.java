@@ -65,6 +65,14 @@ final class TopicChanges {
         this.liveNodes = liveNodes;
     }
 
+    Set<Integer> liveNodes() {
+        return liveNodes.get();
+    }
+
+    int topicsMax() {
+        return topicsMax;
+    }
+
     TopicAdmin admin() {
         return new TopicAdmin(metadata, liveNodes, this);
     }

@@ -86,6 +86,11 @@ public final class ReplicaStore {
         return writer(segment).copy(offset, entries, appendedAt);
     }
 
+    /** Whether these bytes start with an entry header that this release can read. */
+    public static boolean isStoredEntry(ByteBuffer stored) {
+        return EntryHeader.isOn(stored);
+    }
+
     /** Takes nothing more from the segment's leader; completes with the number of entries. */
     CompletionStage<Long> fence(StoredSegment segment) {
         return writer(segment).fence();

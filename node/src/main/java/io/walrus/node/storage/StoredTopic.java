@@ -28,9 +28,12 @@ public record StoredTopic(String name, long id) {
         return knownIn(view).isPresent();
     }
 
-    /** Whether the topic was deleted. A view that is older than the topic cannot tell. */
+    /**
+     * Whether the topic was deleted. A view that is older than the topic cannot tell, nor can one
+     * in which the topic may be waiting for a restore to finish.
+     */
     public boolean isDeletedIn(ClusterMetadata view) {
-        return id <= view.version() && !isIn(view);
+        return id <= view.version() && !isIn(view) && view.restore().isEmpty();
     }
 
     /** The segment of that number. */

@@ -61,6 +61,9 @@ public final class MetadataCodec {
             JsonMapper.builder()
                     .addModule(new Jdk8Module())
                     .addModule(nodeDefaults())
+                    .addModule(
+                            new SimpleModule("topics")
+                                    .addDeserializer(TopicMetadata.class, new TopicReader()))
                     .disable(
                             MapperFeature.AUTO_DETECT_GETTERS, MapperFeature.AUTO_DETECT_IS_GETTERS)
                     .visibility(PropertyAccessor.FIELD, JsonAutoDetect.Visibility.ANY)
@@ -242,6 +245,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("retention", JSON.valueToTree(RetentionRule.EVERYTHING));
         fields.putIfAbsent("kafkaAddresses", fields.objectNode());
         fields.putIfAbsent("traits", fields.objectNode());
+        fields.putIfAbsent("restore", fields.nullNode());
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(
                 rest.clusterId(),
@@ -257,7 +261,8 @@ public final class MetadataCodec {
                 rest.featureLevel(),
                 rest.retention(),
                 rest.kafkaAddresses(),
-                rest.traits());
+                rest.traits(),
+                rest.restore());
     }
 
     private static void checkLevel(JsonNode level) {
@@ -268,6 +273,17 @@ public final class MetadataCodec {
                             + ", but this release supports only up to "
                             + FeatureLevel.NEWEST
                             + "; start a newer release");
+        }
+    }
+
+    /**
+     * Reads the partitions of a restore, whose fields have the same defaults as those of topics.
+     */
+    private static final class TopicReader extends JsonDeserializer<TopicMetadata> {
+        @Override
+        public TopicMetadata deserialize(JsonParser parser, DeserializationContext context)
+                throws IOException {
+            return new TopicParser(parser, JSON).topic();
         }
     }
 

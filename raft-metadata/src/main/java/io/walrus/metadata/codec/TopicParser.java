@@ -54,7 +54,7 @@ final class TopicParser {
         return map(this::topic);
     }
 
-    private TopicMetadata topic() throws IOException {
+    TopicMetadata topic() throws IOException {
         String name = null;
         Long id = null;
         List<SegmentMetadata> segments = null;

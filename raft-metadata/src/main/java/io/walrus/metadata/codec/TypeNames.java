@@ -10,6 +10,7 @@ import io.walrus.metadata.NodeTraits;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
@@ -32,6 +33,11 @@ final class TypeNames {
     @JsonSubTypes({
         @JsonSubTypes.Type(value = OperationsCommand.SetNodeTraits.class, name = "set-node-traits"),
         @JsonSubTypes.Type(value = OperationsCommand.DeleteCursor.class, name = "delete-cursor"),
+        @JsonSubTypes.Type(value = OperationsCommand.BeginRestore.class, name = "begin-restore"),
+        @JsonSubTypes.Type(
+                value = OperationsCommand.StagePartition.class,
+                name = "stage-partition"),
+        @JsonSubTypes.Type(value = OperationsCommand.FinishRestore.class, name = "finish-restore"),
         @JsonSubTypes.Type(value = MetadataCommand.FoundCluster.class, name = "found-cluster"),
         @JsonSubTypes.Type(value = MetadataCommand.RegisterNode.class, name = "register-node"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveNode.class, name = "remove-node"),
@@ -95,7 +101,8 @@ final class TypeNames {
                     RetentionRule retention,
             @JsonInclude(JsonInclude.Include.NON_EMPTY)
                     SortedMap<Integer, KafkaAddress> kafkaAddresses,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits) {}
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore) {}
 
     /** A node that was never moved, likewise. */
     record OfNodes(@JsonInclude(JsonInclude.Include.NON_EMPTY) String raftName) {}

@@ -1,0 +1,115 @@
+package io.walrus.cli;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * Sends the requests of a backup or a restore. They are all repeatable, so each is retried through
+ * a failover. Several threads share one connection, on which their requests are pipelined.
+ */
+final class BackupCalls implements AutoCloseable {
+
+    private static final int THREADS = 32;
+
+    /** Work that may use the backup's files. */
+    @FunctionalInterface
+    interface Task<T> {
+        void run(T item) throws IOException;
+    }
+
+    private final ServerConnection connection;
+
+    /** Takes over the connection. */
+    BackupCalls(ServerConnection connection) {
+        this.connection = connection;
+    }
+
+    /** Returns the reply, or fails the command with its error. */
+    Reply call(Command command) {
+        return ask(command, Set.of());
+    }
+
+    JsonObject json(Command command) {
+        return StateTable.parse((Reply.Json) call(command));
+    }
+
+    /** Like {@link #call}, but returns the errors that the caller handles. */
+    Reply ask(Command command, Set<ErrorCode> handled) {
+        var patience = new RetryingCalls(connection);
+        patience.begin();
+        while (true) {
+            Reply reply = tryOnce(command);
+            if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
+                return reply;
+            }
+            if (err.code() == ErrorCode.NO_COMMAND) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
+            }
+            patience.pauseOrFail(err);
+        }
+    }
+
+    private Reply tryOnce(Command command) {
+        try {
+            return connection.ask(command);
+        } catch (CliFailure failure) {
+            if (failure.exitCode() != ExitCode.UNREACHABLE
+                    || Thread.currentThread().isInterrupted()) {
+                throw failure;
+            }
+            return new Reply.Err(ErrorCode.TIMED_OUT, String.valueOf(failure.getMessage()));
+        }
+    }
+
+    /**
+     * Runs a task for each item, several at a time. After a failure it starts no more, and throws
+     * once the running ones have ended.
+     */
+    static <T> void forEach(List<T> items, Task<T> task) throws IOException {
+        var next = new AtomicInteger();
+        var failures = new ConcurrentLinkedQueue<Throwable>();
+        Runnable worker =
+                () -> {
+                    try {
+                        for (int at = next.getAndIncrement();
+                                at < items.size() && failures.isEmpty();
+                                at = next.getAndIncrement()) {
+                            task.run(items.get(at));
+                        }
+                    } catch (IOException | RuntimeException | Error failure) {
+                        failures.add(failure);
+                    }
+                };
+        Executor threads = work -> new Thread(work, "walrus-backup").start();
+        CompletableFuture.allOf(
+                        Stream.generate(() -> CompletableFuture.runAsync(worker, threads))
+                                .limit(Math.min(THREADS, items.size()))
+                                .toArray(CompletableFuture<?>[]::new))
+                .join();
+        Throwable first = failures.peek();
+        if (first instanceof IOException failure) {
+            throw failure;
+        } else if (first instanceof RuntimeException failure) {
+            throw failure;
+        } else if (first instanceof Error failure) {
+            throw failure;
+        }
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

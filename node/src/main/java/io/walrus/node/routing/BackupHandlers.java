@@ -1,0 +1,168 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.SegmentReader;
+import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.replica.ReplicaRequests;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.SharedRounds;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Answers CATALOG, SNAPSHOT and DUMP, which read a cluster for a backup and change nothing. */
+final class BackupHandlers {
+
+    private static final int PAGE_PARTITIONS_MAX = 2_000;
+
+    private final RequestForwarder forwarder;
+    private final MetadataService metadata;
+    private final SegmentReader reads;
+    private final SharedCursors cursors;
+    private final ReplicaRequests replicas;
+    private final SharedRounds<Boolean> catchUps;
+
+    BackupHandlers(
+            RequestForwarder forwarder,
+            MetadataService metadata,
+            SegmentReader reads,
+            SharedCursors cursors,
+            ReplicaRequests replicas) {
+        this.forwarder = forwarder;
+        this.metadata = metadata;
+        this.reads = reads;
+        this.cursors = cursors;
+        this.replicas = replicas;
+        this.catchUps = new SharedRounds<>(metadata::catchUp);
+    }
+
+    static CompletionStage<Reply> catalog(MetadataService metadata, BackupCommand.Catalog request) {
+        return metadata.catchUp()
+                .thenApply(
+                        isUpToDate ->
+                                isUpToDate
+                                        ? catalog(metadata.view(), request.afterId())
+                                        : Refusals.unreachable());
+    }
+
+    private static Reply catalog(ClusterMetadata view, long afterId) {
+        var page = new JsonArray();
+        view.topics().values().stream()
+                .filter(topic -> topic.id() > afterId)
+                .sorted(Comparator.comparingLong(TopicMetadata::id))
+                .limit(PAGE_PARTITIONS_MAX)
+                .forEach(
+                        topic ->
+                                page.add(
+                                        new JsonObject()
+                                                .put("name", topic.name())
+                                                .put("id", topic.id())
+                                                .put("internal", topic.isInternal())));
+        var cluster =
+                new JsonObject()
+                        .put("id", view.clusterId())
+                        .put("version", view.version())
+                        .put("epoch_floor", view.epochFloor())
+                        .put("replicas", view.replicationFactor())
+                        .put("retention", view.retention().word());
+        var json = new JsonObject().put("cluster", cluster).put("partitions", page);
+        view.restore().ifPresent(pending -> json.put("restoring", pending.backupId()));
+        return new Reply.Json(json.encode());
+    }
+
+    /**
+     * The leader catches up first, because named cursors may have been committed on other nodes.
+     */
+    void snapshot(TopicMetadata topic, BackupCommand.Snapshot snapshot, RoutedRequest request) {
+        forwarder.toLeader(
+                request,
+                topic,
+                () ->
+                        forwarder.answer(
+                                request,
+                                catchUps.next()
+                                        .thenCompose(
+                                                isUpToDate ->
+                                                        isUpToDate
+                                                                ? snapshot(StoredTopic.of(topic))
+                                                                : CompletableFuture.completedStage(
+                                                                        Refusals.unreachable())),
+                                reply -> reply));
+    }
+
+    /** Reads the cursors before the end, so that none of them is beyond it. */
+    private CompletionStage<Reply> snapshot(StoredTopic stored) {
+        ClusterMetadata view = metadata.view();
+        TopicMetadata topic =
+                stored.knownIn(view)
+                        .orElseThrow(
+                                () -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
+        Optional<SegmentMetadata> open = topic.openSegment();
+        if (open.isEmpty()
+                || topic.segments().stream()
+                        .anyMatch(
+                                one -> one.state() == SegmentState.SEALING && !one.isLost(view))) {
+            cursors.hurryRecovery(topic);
+            throw new RefusedException(TopicOffsets.unknown(topic));
+        }
+        return cursors.position(stored)
+                .exceptionallyCompose(
+                        failure ->
+                                Refusals.of(failure).code() == ErrorCode.GONE
+                                        ? CompletableFuture.completedStage(topic.cursor())
+                                        : CompletableFuture.failedStage(failure))
+                .thenCompose(
+                        cursor ->
+                                reads.endHere(stored.segment(open.get().number()), open.get())
+                                        .thenApply(
+                                                count ->
+                                                        new Reply.Json(
+                                                                PartitionSnapshot.write(
+                                                                                view, topic, cursor,
+                                                                                count)
+                                                                        .encode())));
+    }
+
+    void dump(TopicMetadata topic, BackupCommand.Dump dump, RoutedRequest request) {
+        var raw = new Command.Raw(dump.topic(), dump.segment(), dump.offset(), dump.maxBytes());
+        forwarder.toHolder(
+                request,
+                topic,
+                dump.segment(),
+                Reply.empty(),
+                segment -> {
+                    var reply = new CompletableFuture<Reply>();
+                    replicas.raw(topic, raw, reply::complete);
+                    return reply.thenApply(found -> requireEntries(segment, dump.offset(), found));
+                });
+    }
+
+    /** A failure, unlike an error reply, sends the request on to the next replica. */
+    private static Reply requireEntries(StoredSegment segment, long offset, Reply found) {
+        if (found instanceof Reply.Batch) {
+            return found;
+        }
+        throw new RefusedException(
+                found instanceof Reply.Err err
+                        ? err
+                        : new Reply.Err(
+                                ErrorCode.NO_LEADER,
+                                "entry %d of %s is not on this replica; try again"
+                                        .formatted(offset, segment)));
+    }
+}

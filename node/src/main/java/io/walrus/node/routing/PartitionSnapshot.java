@@ -1,0 +1,234 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Retention;
+import io.walrus.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * Converts between the metadata of a partition and the JSON that a backup stores for it. The JSON
+ * names no node, so it can be restored into a cluster of any size.
+ */
+final class PartitionSnapshot {
+
+    /** Holds the segments that are empty or that the backup lacks. No member has this store. */
+    private static final Replica NOWHERE = new Replica(0, "none");
+
+    private PartitionSnapshot() {}
+
+    /**
+     * @param openCount the number of entries in the open segment
+     */
+    static JsonObject write(
+            ClusterMetadata view, TopicMetadata topic, CursorPosition cursor, long openCount) {
+        var settings =
+                new JsonObject()
+                        .put("reads", topic.reads().word())
+                        .put("replicas", topic.replicas())
+                        .put("configs", new JsonObject(new TreeMap<>(topic.settings())));
+        topic.retention().ifPresent(rule -> settings.put("retention", rule.word()));
+        var named = new JsonObject();
+        topic.namedCursors().forEach((name, place) -> named.put(name, write(place)));
+        var segments = new JsonArray();
+        for (SegmentMetadata segment : topic.segments()) {
+            boolean isOpen = segment.state() == SegmentState.OPEN;
+            var json =
+                    new JsonObject()
+                            .put("number", segment.number())
+                            .put("epoch", segment.epoch())
+                            .put("count", isOpen ? openCount : segment.count().orElse(0));
+            segments.add(!isOpen && segment.isLost(view) ? json.put("lost", true) : json);
+        }
+        var json =
+                new JsonObject()
+                        .put("name", topic.name())
+                        .put("id", topic.id())
+                        .put("partitions", topic.partitions())
+                        .put("settings", settings)
+                        .put("base_offset", topic.firstSegment().baseOffset().orElse(0))
+                        .put("removed_counts", new JsonArray(topic.removedCounts()))
+                        .put("cursor", write(cursor))
+                        .put("named_cursors", named)
+                        .put("segments", segments);
+        topic.trim()
+                .ifPresent(
+                        trim ->
+                                json.put(
+                                        "trim",
+                                        write(trim.place()).put("topic_offset", trim.offset())));
+        topic.producers()
+                .ifPresent(
+                        producers ->
+                                json.put(
+                                        "producers",
+                                        new JsonObject()
+                                                .put("segment", producers.segment())
+                                                .put("base64", producers.base64())));
+        return json;
+    }
+
+    private static JsonObject write(CursorPosition place) {
+        return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    }
+
+    /**
+     * Reads a snapshot whose segments also have the {@code holders} and {@code size} that LOAD
+     * returned. A last segment without entries stays open. Any other is sealed, and followed by a
+     * new one.
+     *
+     * @param next the placement of the open segment
+     * @throws RuntimeException if a field is missing or invalid
+     */
+    static TopicMetadata read(JsonObject json, Placement next) {
+        String name = TopicName.check(json.getString("name"));
+        List<SegmentMetadata> segments = segments(json, next);
+        JsonObject settings = json.getJsonObject("settings");
+        var configs = new TreeMap<String, String>();
+        settings.getJsonObject("configs")
+                .forEach(one -> configs.put(one.getKey(), (String) one.getValue()));
+        var named = new TreeMap<String, CursorPosition>();
+        json.getJsonObject("named_cursors")
+                .forEach(
+                        one ->
+                                named.put(
+                                        TopicName.checkCursor(one.getKey()),
+                                        place((JsonObject) one.getValue(), segments)));
+        return new TopicMetadata(
+                ClientRequests.storedName(name),
+                json.getLong("id"),
+                segments,
+                place(json.getJsonObject("cursor"), segments),
+                named,
+                ReadRule.of(settings.getString("reads")),
+                new Command.Replicas(name, settings.getInteger("replicas")).replicas(),
+                Optional.ofNullable(settings.getString("retention")).map(PartitionSnapshot::rule),
+                json.getJsonArray("removed_counts").stream()
+                        .map(count -> ((Number) count).longValue())
+                        .toList(),
+                json.getInteger("partitions"),
+                configs,
+                Optional.ofNullable(json.getJsonObject("trim"))
+                        .map(
+                                trim ->
+                                        new TrimPoint(
+                                                trim.getLong("topic_offset"),
+                                                place(trim, List.of()))),
+                Optional.ofNullable(json.getJsonObject("producers"))
+                        .map(
+                                producers ->
+                                        new ProducerCheckpoint(
+                                                producers.getInteger("segment"),
+                                                producers.getString("base64"))));
+    }
+
+    static RetentionRule rule(String word) {
+        Retention rule = Retention.parse(word).orElseThrow();
+        return new RetentionRule(rule.ageMillis(), rule.bytes(), rule.entries(), rule.unread());
+    }
+
+    /** A cursor can be beyond the end of a segment that was lost before it was sealed. */
+    private static CursorPosition place(JsonObject json, List<SegmentMetadata> segments) {
+        var place = new CursorPosition(json.getInteger("segment"), json.getLong("offset"));
+        for (SegmentMetadata segment : segments) {
+            place = place.within(segment.number(), segment.count().orElse(Long.MAX_VALUE));
+        }
+        return place;
+    }
+
+    private static List<SegmentMetadata> segments(JsonObject snapshot, Placement next) {
+        var segments = new ArrayList<SegmentMetadata>();
+        long base = snapshot.getLong("base_offset");
+        for (Object json : snapshot.getJsonArray("segments")) {
+            SegmentMetadata sealed = sealed((JsonObject) json, base);
+            segments.add(sealed);
+            base = sealed.endOffset().orElseThrow();
+        }
+        SegmentMetadata last = segments.get(segments.size() - 1);
+        int step = last.isSealedEmpty() ? 0 : 1;
+        if (step == 0) {
+            segments.remove(segments.size() - 1);
+        }
+        // The metadata fills in the stores when the restore finishes.
+        segments.add(
+                new SegmentMetadata(
+                        last.number() + step,
+                        OptionalLong.of(base),
+                        SegmentState.OPEN,
+                        last.epoch() + step,
+                        next.leader(),
+                        "",
+                        0,
+                        next.replicas(),
+                        OptionalLong.empty()));
+        return segments;
+    }
+
+    private static SegmentMetadata sealed(JsonObject json, long base) {
+        int number = json.getInteger("number");
+        long count = json.getLong("count");
+        if (number < 1 || count < 0 || base < 0) {
+            throw new IllegalArgumentException(
+                    "invalid segment %d with %d entries from offset %d"
+                            .formatted(number, count, base));
+        }
+        List<Replica> holders =
+                count == 0 || json.getBoolean("lost", false)
+                        ? List.of(NOWHERE)
+                        : json.getJsonArray("holders").stream()
+                                .map(JsonObject.class::cast)
+                                .map(
+                                        one ->
+                                                new Replica(
+                                                        one.getInteger("node"),
+                                                        one.getString("store")))
+                                .toList();
+        Optional<SegmentSize> size =
+                count == 0
+                        ? Optional.of(SegmentSize.EMPTY)
+                        : Optional.ofNullable(json.getJsonObject("size"))
+                                .map(
+                                        one ->
+                                                new SegmentSize(
+                                                        count,
+                                                        one.getLong("bytes"),
+                                                        one.getLong("oldest_millis"),
+                                                        one.getLong("newest_millis")));
+        return new SegmentMetadata(
+                number,
+                OptionalLong.of(base),
+                SegmentState.SEALED,
+                json.getLong("epoch"),
+                holders.get(0).node(),
+                holders.get(0).storeId(),
+                0,
+                holders.stream().map(Replica::node).toList(),
+                OptionalLong.of(count),
+                holders.stream().map(Replica::storeId).toList(),
+                size);
+    }
+
+    static JsonObject write(SegmentSize size) {
+        return new JsonObject()
+                .put("bytes", size.bytes())
+                .put("oldest_millis", size.oldestMillis())
+                .put("newest_millis", size.newestMillis());
+    }
+}

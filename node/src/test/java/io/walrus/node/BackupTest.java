@@ -1,0 +1,287 @@
+package io.walrus.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * {@code walrus backup} and {@code walrus restore} with single nodes, and what can go wrong with
+ * them.
+ */
+class BackupTest {
+
+    private static BackupCluster source;
+
+    @TempDir Path dir;
+    private Path backup;
+
+    @BeforeAll
+    static void start(@TempDir Path data) throws IOException {
+        source = new BackupCluster(data, 1, draft -> draft.monitorMillis = 100);
+    }
+
+    @AfterAll
+    static void stop() {
+        source.close();
+    }
+
+    @BeforeEach
+    void createTopic() {
+        new JsonArray(source.ask("TOPICS")).forEach(topic -> source.run("DELETE " + topic));
+        source.run("REGISTER t", "PUT t first", "ROLL t", "PUT t second");
+        backup = dir.resolve("backup");
+    }
+
+    @Test
+    void laterRunsCopyOnlyNewEntriesAndDropRemovedOnes() throws IOException {
+        source.run("REGISTER big", "PUT big " + "x".repeat(100_000));
+        backUp().succeeded();
+        assertThat(backUp().succeeded().out()).contains("3 entries", "(0 bytes new)");
+
+        source.run("PUT t third", "DELETE big", "REGISTER big", "PUT big new");
+        assertThat(backUp().succeeded().out()).contains("4 entries", "(34 bytes new)");
+
+        assertThat(dataFiles())
+                .singleElement()
+                .satisfies(file -> assertThat(Files.size(file)).isLessThan(100));
+        try (var target = target()) {
+            target.cli("restore " + backup).succeeded();
+            assertThat(Stream.of("t", "t", "t", "big").map(topic -> target.ask("GET " + topic)))
+                    .containsExactly("OK first", "OK second", "OK third", "OK new");
+        }
+    }
+
+    @Test
+    void topicsMayChangeDuringABackup() throws IOException {
+        source.run(
+                "PARTS gone 2",
+                "PUT gone@1 old",
+                "GROUPSET gone workers 1 0 0 dead",
+                "REGISTER rolled",
+                "PUT rolled kept");
+
+        CliResult result =
+                source.cli(
+                        "backup " + backup,
+                        request -> {
+                            if (request.contains("DUMP gone")) {
+                                source.run("DELETE gone", "REGISTER gone");
+                            } else if (request.contains("DUMP rolled")) {
+                                source.run(
+                                        "ROLL rolled",
+                                        "PUT rolled late",
+                                        "GET rolled",
+                                        "GET rolled");
+                            } else if (request.contains("DUMP t@0 1")) {
+                                source.run("TRIM t 1");
+                                await().atMost(Duration.ofSeconds(90))
+                                        .until(
+                                                () ->
+                                                        new JsonObject(source.ask("STATE t"))
+                                                                        .getInteger("first_segment")
+                                                                == 2);
+                            }
+                            return request;
+                        });
+
+        assertThat(result.succeeded().err()).contains("gone was deleted during the backup");
+        assertThat(backup.resolve("manifest.jsonl")).content().doesNotContain("gone", "workers");
+        try (var target = target()) {
+            target.cli("restore " + backup).succeeded();
+            assertThat(target.ask("OFFSETS t")).isEqualTo("{\"start\":1,\"end\":2}");
+            assertThat(Stream.of("t", "rolled", "rolled").map(topic -> target.ask("GET " + topic)))
+                    .containsExactly("OK second", "OK kept", "EMPTY");
+        }
+    }
+
+    @Test
+    void everyChangedByteIsFound() throws IOException {
+        backUp().succeeded();
+        for (Path file : List.of(dataFiles().get(0), backup.resolve("manifest.jsonl"))) {
+            byte[] intact = Files.readAllBytes(file);
+            for (int at : new int[] {0, intact.length / 2, intact.length - 3, intact.length - 1}) {
+                byte[] changed = intact.clone();
+                changed[at] ^= 1;
+                Files.write(file, changed);
+                assertThat(verify().failedWith(1)).contains(file.toString(), "checksum");
+            }
+            Files.write(file, intact);
+        }
+        assertThat(verify().succeeded().out()).contains("is intact: 1 topic, 2 entries");
+    }
+
+    @Test
+    void missingFileIsFoundAndCopiedAgain() throws IOException {
+        backUp().succeeded();
+        Files.delete(dataFiles().get(0));
+        assertThat(verify().failedWith(1)).contains("00000001.data is missing");
+        try (var target = target()) {
+            assertThat(target.cli("restore " + backup).failedWith(1)).contains("is missing");
+            target.run("REGISTER unharmed");
+        }
+
+        backUp().succeeded();
+
+        verify().succeeded();
+    }
+
+    @Test
+    void backupWithoutManifestIsIncomplete() throws IOException {
+        backUp().succeeded();
+        Files.delete(backup.resolve("manifest.jsonl"));
+
+        assertThat(verify().failedWith(1)).contains("no complete backup");
+        assertThat(source.cli("restore " + backup).failedWith(1)).contains("no complete backup");
+    }
+
+    @Test
+    void interruptedRunLeavesThePreviousBackup() throws IOException {
+        backUp().succeeded();
+        source.run("PUT t third", "ROLL t", "PUT t fourth");
+
+        source.cli("backup " + backup, request -> request.contains("DUMP t@0 3") ? "DUMP" : request)
+                .failedWith(1);
+
+        assertThat(verify().succeeded().out()).contains("2 entries");
+        assertThat(dataFiles()).hasSize(1);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void fullDiskLeavesThePreviousBackup() throws IOException {
+        backUp().succeeded();
+        source.run("PUT t third");
+        Path full =
+                Files.createSymbolicLink(
+                        backup.resolve("manifest.jsonl.tmp"), Path.of("/dev/full"));
+
+        assertThat(backUp().failedWith(1)).contains("cannot write the backup");
+
+        Files.delete(full);
+        assertThat(verify().succeeded().out()).contains("2 entries");
+        assertThat(backUp().succeeded().out()).contains("3 entries");
+    }
+
+    @Test
+    void directoryInUseOrOfAnotherOwnerIsRefused() throws IOException {
+        var second = new CompletableFuture<CliResult>();
+        source.cli("backup " + backup, "DUMP", () -> second.complete(backUp())).succeeded();
+        assertThat(second.join().failedWith(1)).contains("another backup or restore is using");
+
+        assertThat(source.cli("backup " + dir).failedWith(1)).contains("is not a backup");
+        try (var other = target()) {
+            assertThat(other.cli("backup " + backup).failedWith(1))
+                    .contains("is for backups of the cluster");
+        }
+        verify().succeeded();
+    }
+
+    @Test
+    void restoreNeedsAClusterWithoutTopics() throws IOException {
+        backUp().succeeded();
+        source.run("PUT t later");
+        assertThat(source.cli("restore " + backup).failedWith(1))
+                .contains("has the topic t; nothing was changed");
+
+        source.run("DELETE t");
+        source.cli("restore " + backup).succeeded();
+
+        assertThat(source.ask("APPEND t again")).isEqualTo("OK 3 0");
+        assertThat(Stream.generate(() -> source.ask("GET t")).limit(3))
+                .containsExactly("OK first", "OK second", "OK again");
+    }
+
+    @Test
+    void interruptedRestoreShowsNothingAndResumesAfterARestart() throws IOException {
+        String large = "x".repeat(600_000);
+        source.run("PUT t " + large, "PUT t " + large, "PUT t " + large);
+        backUp().succeeded();
+        source.cli("backup " + dir.resolve("other")).succeeded();
+        try (var target = target()) {
+            CliResult interrupted =
+                    target.cli(
+                            "restore " + backup,
+                            request ->
+                                    request.matches("(?s)LOAD t \\d+ 0 2 4 3 .*")
+                                            ? "LOAD"
+                                            : request);
+            assertThat(interrupted.failedWith(1)).contains("run the same command again");
+        }
+        try (var target = target()) {
+            assertThat(target.ask("TOPICS")).isEqualTo("[]");
+            assertThat(target.ask("REGISTER u")).contains("unfinished restore");
+            assertThat(target.cli("backup " + dir.resolve("third")).failedWith(1))
+                    .contains("unfinished restore");
+            assertThat(target.cli("restore " + dir.resolve("other")).failedWith(1))
+                    .contains("another backup");
+            assertThat(target.ask("RESTORE {\"step\":\"stage\"}")).startsWith("ERR BAD_REQUEST");
+            assertThat(target.ask("LOAD t 1 0 9 1 0 1 \1\0\0\0x"))
+                    .startsWith("ERR BAD_REQUEST")
+                    .contains("another format");
+
+            target.cli(
+                            "restore " + backup,
+                            request ->
+                                    request.matches("(?s)LOAD t \\d+ 0 2 4 2 .*")
+                                            ? "already stored"
+                                            : request)
+                    .succeeded();
+
+            assertThat(target.ask("FETCH t 1 0")).isEqualTo("OK 1 first");
+            assertThat(target.ask("FETCH t 2 3")).isEqualTo("OK 4 " + large);
+            assertThat(target.ask("LOAD t 1 0 9 1 0 1 \1\0\0\0x"))
+                    .contains("requires a restore in progress");
+        }
+    }
+
+    @Test
+    void backupOfFormat1IsRestoredAndWrittenAgain() throws Exception {
+        Path golden =
+                Path.of(Objects.requireNonNull(getClass().getResource("/backup-format-1")).toURI());
+        try (var target = target()) {
+            assertThat(target.cli("restore " + golden).succeeded().out())
+                    .contains("1 topic, 2 entries");
+            target.cli("backup " + backup).succeeded();
+            assertThat(target.ask("GET t")).isEqualTo("OK second");
+            assertThat(target.ask("CURSOR t audit")).isEqualTo("OK 1 2");
+        }
+        assertThat(dataFiles().get(0)).hasSameBinaryContentAs(golden.resolve("00000001.data"));
+        assertThat(Files.readAllLines(backup.resolve("manifest.jsonl")).get(1))
+                .isEqualTo(Files.readAllLines(golden.resolve("manifest.jsonl")).get(1));
+    }
+
+    private BackupCluster target() throws IOException {
+        return new BackupCluster(dir.resolve("target"), 1);
+    }
+
+    private CliResult backUp() {
+        return source.cli("backup " + backup);
+    }
+
+    private CliResult verify() {
+        return source.cli("backup --verify " + backup);
+    }
+
+    private List<Path> dataFiles() throws IOException {
+        try (Stream<Path> files = Files.list(backup)) {
+            return files.filter(file -> file.toString().endsWith(".data")).sorted().toList();
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.walrus.metadata;
+
+import io.walrus.metadata.ClusterMetadata.Transition;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.OperationsCommand.BeginRestore;
+import io.walrus.metadata.OperationsCommand.FinishRestore;
+import io.walrus.metadata.OperationsCommand.StagePartition;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** The rules of the commands that restore a cluster from a backup. */
+final class RestoreCommands {
+
+    private RestoreCommands() {}
+
+    static Transition begin(ClusterMetadata state, BeginRestore command) {
+        if (state.restore().isPresent()) {
+            return checkPending(state, command.backupId())
+                    .orElseGet(() -> Commands.unchanged(state));
+        }
+        if (!state.topics().isEmpty()) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "a cluster without topics",
+                    "the topic " + state.topics().firstKey());
+        }
+        var pending = new PendingRestore(command.backupId(), Collections.emptySortedMap());
+        return Commands.changed(
+                state.withRestore(
+                                Optional.of(pending), Math.max(state.version(), command.version()))
+                        .withReplicationFactor(command.replicationFactor())
+                        .withRetention(command.retention())
+                        .withTopics(
+                                state.topics(),
+                                state.lastInitialLeader(),
+                                Math.max(state.epochFloor(), command.epochFloor())));
+    }
+
+    static Transition stage(ClusterMetadata state, StagePartition command) {
+        Optional<Transition> refusal = checkPending(state, command.backupId());
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        SortedMap<String, TopicMetadata> staged = state.restore().orElseThrow().partitions();
+        TopicMetadata part = command.partition();
+        var segments = new ArrayList<SegmentMetadata>();
+        TopicMetadata before = staged.get(part.name());
+        if (before != null) {
+            before.segments().stream()
+                    .filter(segment -> segment.number() < part.firstSegment().number())
+                    .forEach(segments::add);
+        }
+        segments.addAll(part.segments());
+        if (part.id() > state.version() || !isChain(segments)) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "an id from the backup, and consecutive sealed segments followed by an open one",
+                    "%s with id %d from segment %d"
+                            .formatted(part.name(), part.id(), part.firstSegment().number()));
+        }
+        var next =
+                new PendingRestore(
+                        command.backupId(),
+                        ClusterMetadata.with(staged, part.name(), part.withSegments(segments)));
+        return Commands.changed(state.withRestore(Optional.of(next), state.version()));
+    }
+
+    private static boolean isChain(List<SegmentMetadata> segments) {
+        for (int i = 1; i < segments.size(); i++) {
+            SegmentMetadata before = segments.get(i - 1);
+            SegmentMetadata next = segments.get(i);
+            if (next.number() != before.number() + 1
+                    || before.endOffset().isEmpty()
+                    || !before.endOffset().equals(next.baseOffset())
+                    || next.epoch() < before.epoch()) {
+                return false;
+            }
+        }
+        return segments.get(segments.size() - 1).state() == SegmentState.OPEN;
+    }
+
+    static Transition finish(ClusterMetadata state, FinishRestore command) {
+        Optional<Transition> refusal =
+                checkPending(state, command.backupId()).or(() -> checkComplete(state, command));
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        var topics = new TreeMap<>(state.restore().orElseThrow().partitions());
+        topics.replaceAll((name, partition) -> reopened(state, partition));
+        return Commands.changed(
+                state.withRestore(Optional.empty(), state.version())
+                        .withTopics(topics, state.lastInitialLeader(), state.epochFloor()));
+    }
+
+    private static Optional<Transition> checkComplete(
+            ClusterMetadata state, FinishRestore command) {
+        SortedMap<String, TopicMetadata> staged = state.restore().orElseThrow().partitions();
+        long lost =
+                staged.values().stream()
+                        .flatMap(partition -> partition.segments().stream())
+                        .filter(
+                                segment ->
+                                        segment.state() == SegmentState.SEALED
+                                                && segment.isLost(state))
+                        .count();
+        if (staged.size() != command.partitions()
+                || lost > command.lostSegments()
+                || state.nodes().isEmpty()) {
+            String form = "%d partitions with %d lost segments";
+            return Optional.of(
+                    Commands.refused(
+                            state,
+                            RefusalCode.WRONG_STATE,
+                            form.formatted(command.partitions(), command.lostSegments()),
+                            form.formatted(staged.size(), lost)));
+        }
+        return staged.values().stream()
+                .filter(partition -> !isOfWholeTopic(staged, partition))
+                .findFirst()
+                .map(
+                        partition ->
+                                Commands.refused(
+                                        state,
+                                        RefusalCode.WRONG_STATE,
+                                        "all partitions of " + partition.topicName(),
+                                        "only some"));
+    }
+
+    private static boolean isOfWholeTopic(
+            SortedMap<String, TopicMetadata> staged, TopicMetadata partition) {
+        if (partition.partition() == 0) {
+            return partition.partitions() > 0
+                    && IntStream.range(1, partition.partitions())
+                            .allMatch(
+                                    index ->
+                                            staged.containsKey(
+                                                    TopicName.ofPartition(
+                                                            partition.name(), index)));
+        }
+        TopicMetadata first = staged.get(partition.topicName());
+        return first != null
+                && first.partitions() == partition.partitions()
+                && partition.partition() < first.partitions();
+    }
+
+    /** Nodes may have restarted or left since the open segment was staged. */
+    private static TopicMetadata reopened(ClusterMetadata state, TopicMetadata partition) {
+        SegmentMetadata last = partition.lastSegment();
+        List<Integer> members =
+                state.nodes().keySet().stream().limit(state.replicasOf(partition)).toList();
+        boolean isUsable =
+                state.nodes().keySet().containsAll(last.replicas())
+                        && last.replicas().contains(last.leaderNode());
+        Placement placement =
+                isUsable
+                        ? new Placement(last.leaderNode(), last.replicas())
+                        : new Placement(members.get(0), members);
+        var segments = new ArrayList<>(partition.segments());
+        segments.set(
+                segments.size() - 1,
+                SegmentCommands.open(
+                                state, last.number(), last.baseOffset(), last.epoch(), placement)
+                        .withUnused(!partition.isInternal()));
+        return partition.withSegments(segments);
+    }
+
+    private static Optional<Transition> checkPending(ClusterMetadata state, String backupId) {
+        String pending = state.restore().map(PendingRestore::backupId).orElse("");
+        return state.restore().isPresent() && pending.equals(backupId)
+                ? Optional.empty()
+                : Optional.of(
+                        Commands.refused(
+                                state,
+                                RefusalCode.WRONG_STATE,
+                                "the restore of backup " + backupId,
+                                pending.isEmpty()
+                                        ? "none"
+                                        : "an unfinished restore of backup " + pending));
+    }
+
+    static Transition refuseCreation(ClusterMetadata state) {
+        return Commands.refused(
+                state,
+                RefusalCode.WRONG_STATE,
+                "a cluster that is in service",
+                "an unfinished restore; wait for 'walrus restore', or run it again if it was interrupted");
+    }
+}
