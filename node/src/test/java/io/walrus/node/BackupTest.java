@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.access.NewToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -265,6 +266,41 @@ class BackupTest {
         assertThat(dataFiles().get(0)).hasSameBinaryContentAs(golden.resolve("00000001.data"));
         assertThat(Files.readAllLines(backup.resolve("manifest.jsonl")).get(1))
                 .isEqualTo(Files.readAllLines(golden.resolve("manifest.jsonl")).get(1));
+    }
+
+    @Test
+    void backupAndRestoreNeedTheAdminRightOnAllTopics() throws IOException {
+        backUp().succeeded();
+        Path tokens =
+                Files.writeString(
+                        dir.resolve("tokens.json"),
+                        JsonObject.of(
+                                        "tokens",
+                                        JsonArray.of(token("root", "*"), token("team", "t*")))
+                                .encode());
+        try (var target =
+                new BackupCluster(
+                        dir.resolve("target"), 1, draft -> draft.tokensFile = tokens.toString())) {
+            String restore = "restore %s --token-file ".formatted(backup);
+            assertThat(target.cli(restore + dir.resolve("team")).failedWith(1))
+                    .contains("FORBIDDEN");
+            target.cli(restore + dir.resolve("root")).succeeded();
+            target.run("AUTH " + Files.readString(dir.resolve("team")));
+            assertThat(
+                            Stream.of(
+                                            "SNAPSHOT t",
+                                            "DUMP t 1 0 9",
+                                            "RESTORE {}",
+                                            "LOAD t 1 0 9 1 0 1 \1\0\0\0x")
+                                    .map(target::ask))
+                    .allMatch(reply -> reply.contains("requires the 'admin' right on *"));
+        }
+    }
+
+    private JsonObject token(String name, String topics) throws IOException {
+        NewToken token = NewToken.of(name, List.of(), List.of(), List.of(topics));
+        Files.writeString(dir.resolve(name), token.token());
+        return new JsonObject(token.entry());
     }
 
     private BackupCluster target() throws IOException {

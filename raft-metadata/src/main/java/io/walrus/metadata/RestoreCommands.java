@@ -8,6 +8,7 @@ import io.walrus.metadata.OperationsCommand.StagePartition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -69,7 +70,9 @@ final class RestoreCommands {
                 new PendingRestore(
                         command.backupId(),
                         ClusterMetadata.with(staged, part.name(), part.withSegments(segments)));
-        return Commands.changed(state.withRestore(Optional.of(next), state.version()));
+        return Objects.equals(before, next.partitions().get(part.name()))
+                ? Commands.unchanged(state)
+                : Commands.changed(state.withRestore(Optional.of(next), state.version()));
     }
 
     private static boolean isChain(List<SegmentMetadata> segments) {

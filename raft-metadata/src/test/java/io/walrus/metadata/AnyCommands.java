@@ -45,6 +45,7 @@ public final class AnyCommands {
         return Arbitraries.frequencyOf(
                 net.jqwik.api.Tuple.of(2, nodes()),
                 net.jqwik.api.Tuple.of(1, others()),
+                net.jqwik.api.Tuple.of(1, operations()),
                 net.jqwik.api.Tuple.of(3, topicsAndCursors()),
                 net.jqwik.api.Tuple.of(6, seals()));
     }
@@ -76,6 +77,29 @@ public final class AnyCommands {
                 Combinators.combine(ids(), stores(), Arbitraries.longs().between(1, 2))
                         .as(UndrainNode::new);
         return Arbitraries.oneOf(register, remove, expel, retire, drain, undrain);
+    }
+
+    private static Arbitrary<MetadataCommand> operations() {
+        Arbitrary<Long> topicIds = Arbitraries.longs().between(5, 6);
+        Arbitrary<MetadataCommand> traits =
+                Combinators.combine(ids(), Arbitraries.of("", "east"), Arbitraries.of(true, false))
+                        .as(
+                                (id, zone, isFull) ->
+                                        new OperationsCommand.SetNodeTraits(
+                                                id, "s" + id, 1, new NodeTraits(zone, isFull)));
+        Arbitrary<MetadataCommand> cursor =
+                Combinators.combine(names(), topicIds, Arbitraries.of("me", "you"))
+                        .as(OperationsCommand.DeleteCursor::new);
+        Arbitrary<MetadataCommand> drop =
+                Combinators.combine(segments(), topicIds, replicas(), holders())
+                        .as(OperationsCommand.DropReplica::new);
+        Arbitrary<MetadataCommand> restore =
+                Arbitraries.of(
+                        new OperationsCommand.BeginRestore("b", 90, 2, 1, RetentionRule.EVERYTHING),
+                        new OperationsCommand.StagePartition(
+                                "b", OperationsCommandsTest.partition("a", 1, 1)),
+                        new OperationsCommand.FinishRestore("b", 1, 0));
+        return Arbitraries.oneOf(traits, cursor, drop, restore);
     }
 
     private static Arbitrary<MetadataCommand> others() {

@@ -63,7 +63,9 @@ final class ClusterMetadataProperties {
                             || !step.next().draining().equals(state.draining())
                             || !step.next().clusterId().equals(state.clusterId())
                             || step.next().replicationFactor() != state.replicationFactor()
-                            || !step.next().retention().equals(state.retention());
+                            || !step.next().retention().equals(state.retention())
+                            || !step.next().traits().equals(state.traits())
+                            || !step.next().restore().equals(state.restore());
             assertThat(saysChanged).as("%s", command).isEqualTo(changed);
             state = step.next();
         }
