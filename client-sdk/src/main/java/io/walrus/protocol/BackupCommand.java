@@ -72,11 +72,7 @@ public sealed interface BackupCommand extends Command.OfBackups {
             Range.offset(offset);
             entries = List.copyOf(entries);
             Range.records(entries.size());
-            if (total < entries.size() || offset > total - entries.size()) {
-                throw new IllegalArgumentException(
-                        "the entries must end within the total of %d, got %d from offset %d"
-                                .formatted(total, entries.size(), offset));
-            }
+            Range.offset(total);
         }
 
         @Override

@@ -44,7 +44,7 @@ final class BackupCluster implements AutoCloseable {
         join(node(id).stopAtOnce());
     }
 
-    /** Returns the reply of node 1, once that is not an error that passes by itself. */
+    /** Returns the reply of node 1, and asks again while there is no leader. */
     synchronized String ask(String request) {
         return await().pollDelay(Duration.ZERO)
                 .pollInSameThread()

@@ -88,7 +88,7 @@ class BackupClusterTest {
     }
 
     @Test
-    void backupContinuesWhenALeaderFails() throws IOException {
+    void backupAndRestoreContinueWhenANodeFails() throws IOException {
         try (var three = new BackupCluster(dir.resolve("a"), 3)) {
             three.run("REGISTER t", "PUT t a");
             while (state(three, "t").getInteger("leader_node") == 1) {
@@ -102,6 +102,13 @@ class BackupClusterTest {
                             "backup " + dir.resolve("backup"), "DUMP t", () -> three.stop(leader));
 
             assertThat(backup.succeeded().out()).startsWith("Backed up 1 topic, " + end + " entr");
+        }
+        try (var three = new BackupCluster(dir.resolve("b"), 3)) {
+            three.cli("restore " + dir.resolve("backup"), "LOAD t", () -> three.stop(3))
+                    .succeeded();
+
+            assertThat(three.ask("GET t")).isEqualTo("OK a");
+            assertThat(three.ask("PUT t b")).isEqualTo("OK");
         }
     }
 

@@ -236,6 +236,7 @@ class BackupTest {
             assertThat(target.ask("LOAD t 1 0 9 1 0 1 \1\0\0\0x"))
                     .startsWith("ERR BAD_REQUEST")
                     .contains("another format");
+            assertThat(target.ask("LOAD t 1 0 9 1 1 1 \1\0\0\0x")).contains("within the total");
 
             target.cli(
                             "restore " + backup,
@@ -280,7 +281,12 @@ class BackupTest {
                                 .encode());
         try (var target =
                 new BackupCluster(
-                        dir.resolve("target"), 1, draft -> draft.tokensFile = tokens.toString())) {
+                        dir.resolve("target"),
+                        1,
+                        draft -> {
+                            draft.tokensFile = tokens.toString();
+                            draft.clusterSecret = "a secret that only this test knows";
+                        })) {
             String restore = "restore %s --token-file ".formatted(backup);
             assertThat(target.cli(restore + dir.resolve("team")).failedWith(1))
                     .contains("FORBIDDEN");

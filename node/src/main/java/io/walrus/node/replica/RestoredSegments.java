@@ -25,12 +25,18 @@ public final class RestoredSegments {
      * Entries that are already here are skipped, and nothing is stored after a gap.
      *
      * @return the number of entries that this node has; if that is {@code total}, they are on disk
-     * @throws IllegalArgumentException if an entry is not in the format of RAW
+     * @throws IllegalArgumentException if an entry is not in the format of RAW, or is beyond the
+     *     total
      */
     public CompletionStage<Long> load(
             StoredSegment segment, long total, long offset, List<Buffer> entries) {
         if (store.isSealed(segment)) {
             return CompletableFuture.completedStage(store.count(segment));
+        }
+        if (offset > total - entries.size()) {
+            throw new IllegalArgumentException(
+                    "the entries must end within the total of %d, got %d from offset %d"
+                            .formatted(total, entries.size(), offset));
         }
         check(entries);
         CompletionStage<Long> last = CompletableFuture.completedStage(0L);
