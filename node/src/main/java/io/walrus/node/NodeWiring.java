@@ -21,6 +21,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.node.protocol.ProtocolVerticle;
+import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
@@ -30,6 +31,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SystemScheduler;
@@ -418,7 +420,12 @@ final class NodeWiring {
                         routing,
                         metadata::liveNodes,
                         scheduler,
-                        memory);
+                        memory,
+                        new BalanceOptions(
+                                options.zone(),
+                                options.rebalanceRate(),
+                                options.rebalanceRate() != NodeOptions.DEFAULTS.rebalanceRate()),
+                        () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
         membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
         membership.left().onSuccess(left::tryComplete);
         return deploy(
