@@ -9,6 +9,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.console.ConsoleVerticle;
+import io.walrus.node.console.EntrySource;
 import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.EventLog;
 import io.walrus.node.observe.HttpReports;
@@ -31,6 +32,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -81,7 +83,8 @@ final class NodeConsole {
     }
 
     KafkaGroupLags kafkaLags() {
-        return new KafkaGroupLags(this::committedOffsets, this::ask);
+        return new KafkaGroupLags(
+                this::committedOffsets, (command, answer) -> route(command, () -> true, answer));
     }
 
     /** For STATE and METRICS, which are there without a console too. */
@@ -131,7 +134,7 @@ final class NodeConsole {
                         options.httpTls() ? tls : null,
                         new HttpReports(
                                 status, metrics, events, kafkaLags(), System::currentTimeMillis),
-                        this::read,
+                        new RoutedSource(),
                         token -> wiring.access().maySeeAll(token),
                         status.httpConnections(),
                         new MemoryBudget(options.memoryBytes() / 16));
@@ -185,15 +188,18 @@ final class NodeConsole {
                                         StartFailure.portAdvice("http", cause))));
     }
 
-    private void read(String token, RecordCommand.Read command, Consumer<Reply> answer) {
-        var gate = new AccessGate(wiring::access);
-        gate.introduce(token);
-        Optional<Reply> refusal = gate.refusal(command);
-        if (refusal.isPresent()) {
-            answer.accept(refusal.get());
-            return;
+    private final class RoutedSource implements EntrySource {
+        @Override
+        public Optional<Reply> refusal(String token, RecordCommand.Read command) {
+            var gate = new AccessGate(wiring::access);
+            gate.introduce(token);
+            return gate.refusal(command);
         }
-        ask(command, answer);
+
+        @Override
+        public void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
+            route(command, isWanted, answer);
+        }
     }
 
     private List<CommittedOffset> committedOffsets() {
@@ -202,11 +208,11 @@ final class NodeConsole {
                 .orElse(List.of());
     }
 
-    private void ask(Command.OnTopic command, Consumer<Reply> answer) {
+    private void route(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
         wiring.dataPlane()
                 .map(DataPlane::router)
                 .ifPresentOrElse(
-                        router -> router.ask(command, false, () -> true, answer),
+                        router -> router.ask(command, false, isWanted, answer),
                         () ->
                                 answer.accept(
                                         new Reply.Err(

@@ -91,9 +91,9 @@ class ConsoleKeysTest {
     void openThePage() {
         page.size(1400, 900);
         page.prefer("light");
-        page.go(origin() + "/");
+        page.go(origin() + "/segments");
         until(CELLS + " === 5");
-        until("(document.getElementById('events').innerText.match(/rollover/g) ?? []).length >= 3");
+        until("document.getElementById('when').max >= 5");
     }
 
     private static String origin() {
@@ -147,29 +147,26 @@ class ConsoleKeysTest {
 
     @Test
     void tabReachesEveryControlInTheOrderOfReadingAndTheFocusIsSeen() {
-        focus("#rows [data-key=\"orders 3\"]");
-        press("Enter");
-        untilFocused("browse-result");
-        page.text("document.activeElement.blur()");
-        page.text("getSelection().collapse(document.body, 0)");
         List<String> stops = stopsOfTab();
         assertThat(stops)
                 .containsExactly(
-                        "Skip to the segment map",
+                        "Skip to the content",
+                        "Overview",
+                        "Topics",
+                        "Groups",
+                        "Kafka groups",
+                        "Cursors",
+                        "Segments",
                         "help-open",
+                        "search",
+                        "clicks",
+                        "orders",
                         "orders 3",
-                        "when",
-                        "browse-topic",
-                        "browse-segment",
-                        "browse-offset",
-                        "browse-form-of",
-                        "browse-read",
-                        "browse-next",
-                        "browse-close");
+                        "when");
         assertThat(stops).containsExactly(page.text(CONTROLS).split("\\|"));
-        focus("#browse-close");
+        focus("#when");
         page.pressWithShift("Tab");
-        untilFocused("browse-next");
+        untilFocused("orders 3");
     }
 
     @Test
@@ -192,27 +189,17 @@ class ConsoleKeysTest {
     }
 
     @Test
-    void theFocusedCellStaysTheSameWhilePicturesComeIn() {
-        focus("#rows [data-key=\"orders 2\"]");
-        page.text("document.activeElement.mark = 'the same'");
-        page.text("document.body.dataset.pictures = 1");
-        until("Number(document.body.dataset.pictures) >= 4");
-        assertThat(page.text(FOCUSED)).isEqualTo("orders 2");
-        assertThat(page.text("document.activeElement.mark")).isEqualTo("the same");
-    }
-
-    @Test
     void theFocusOutlivesASegmentThatComes() {
         try (RawClient client = node.connect()) {
             client.ask("REGISTER coming");
             until("document.querySelector('[data-key=\"coming 1\"]') !== null");
             focus("#rows [data-key=\"coming 1\"]");
+            page.text("document.activeElement.mark = 'the same'");
             fill(client, "coming", 2, 2);
             until("document.querySelector('[data-key=\"coming 2\"]') !== null");
             untilFocused("coming 1");
-            // The other tests share this node: its events are to have come before they begin.
+            assertThat(page.text("document.activeElement.mark")).isEqualTo("the same");
             assertThat(client.ask("DELETE coming")).isEqualTo("OK");
-            until("document.getElementById('events').innerText.includes('deleted')");
         }
     }
 
@@ -234,32 +221,14 @@ class ConsoleKeysTest {
     }
 
     @Test
-    void enterReadsASegmentAndEscapeGoesBackToItsCell() throws IOException {
+    void enterReadsASegmentAndBackReturnsToTheMap() {
         focus("#rows [data-key=\"orders 2\"]");
         press("Enter");
-        untilFocused("browse-result");
-        assertThat(page.text("document.activeElement.textContent"))
-                .contains("2:0")
-                .contains("entry 2")
-                .contains("2:1")
-                .contains("entry 3");
-        photograph("entries");
-        press("Escape");
-        untilFocused("orders 2");
-        assertThat(page.text("document.getElementById('browse-result').textContent"))
-                .startsWith("Enter a segment and an offset");
-        assertThat(page.is("document.getElementById('browse-close').disabled")).isTrue();
-    }
-
-    @Test
-    void theFormReadsWithEnterAndEscapeLeavesTheFocusThere() {
-        focus("#browse-offset");
-        press("Enter");
-        until("document.getElementById('browse-result').textContent.includes('entry 0')");
-        assertThat(page.text(FOCUSED)).isEqualTo("browse-offset");
-        press("Escape");
-        until("document.getElementById('browse-result').textContent.startsWith('Enter a segment')");
-        assertThat(page.text(FOCUSED)).isEqualTo("browse-offset");
+        page.awaitText(".entry.target", "entry 2");
+        press("ArrowUp");
+        page.awaitText("summary:focus", "entry 3");
+        page.text("history.back()");
+        until(CELLS + " === 5");
     }
 
     @Test
@@ -277,20 +246,6 @@ class ConsoleKeysTest {
         press("?", "?");
         until("!document.getElementById('help').open");
         untilFocused("clicks 1");
-    }
-
-    @Test
-    void escapeClosesTheKeysBeforeTheEntries() {
-        focus("#rows [data-key=\"orders 1\"]");
-        press("Enter");
-        untilFocused("browse-result");
-        press("?");
-        until("document.getElementById('help').open");
-        press("Escape");
-        until("!document.getElementById('help').open");
-        untilFocused("browse-result");
-        press("Escape");
-        untilFocused("orders 1");
     }
 
     @Test

@@ -34,22 +34,26 @@ class ConsolePageTest {
             String page = browser.render(origin(node) + "/?still&topic=events&segment=1&offset=0");
             assertThat(page).contains("Node 1 is ready; it is a cluster of one; 1 topic.");
             assertThat(page)
-                    .contains("<title>Walrus node 1</title>")
+                    .contains("<title>events · Walrus</title>")
                     .doesNotContain("<img src=\"x\"");
             assertThat(page).contains("&lt;img src=x onerror=").contains("&lt;script&gt;document");
-            assertThat(page)
+            String segments = browser.render(origin(node) + "/segments?still");
+            assertThat(segments)
+                    .contains("2 segments, 3 entries")
                     .contains("events, segment 1: node 1, sealed, 2 entries")
                     .contains("events, segment 2: node 1, open, 1 entry,");
-            assertThat(page)
-                    .contains("All entries have their replicas.")
+            assertThat(segments)
                     .contains("<small>on node 1</small>")
                     .containsPattern("events, segment 1: node 1, sealed,[^\"]*, on node 1\"");
-            assertThat(page).contains("node 1 sealed segment 1 at 2 entries; segment 2 is open");
+            assertThat(browser.render(origin(node) + "/?still"))
+                    .contains(
+                            "All entries have their replicas.",
+                            "node 1 sealed segment 1 at 2 entries; segment 2 is open",
+                            "class=\"uplot");
             String before = browser.render(origin(node) + "/?still&event=1");
             assertThat(before)
                     .contains("events, segment 1: node 1, open")
                     .doesNotContain("events, segment 2: node 1");
-            assertThat(page).contains("data-pictures=\"1\"").contains("class=\"uplot");
         }
     }
 
@@ -58,7 +62,7 @@ class ConsolePageTest {
         Chromium browser = Chromium.orSkip(dir, ConsolePageTest.class);
         try (NodeFixture node =
                 NodeFixture.start(dir.resolve("node"), draft -> draft.httpPort = 0)) {
-            String page = browser.render(origin(node) + "/?still");
+            String page = browser.render(origin(node) + "/topics?still");
             assertThat(page)
                     .contains("No topics yet. Create one:")
                     .contains("walrus topic create events");

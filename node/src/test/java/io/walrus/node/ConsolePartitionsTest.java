@@ -130,7 +130,7 @@ final class ConsolePartitionsTest {
     @Test
     void consoleExpandsATopicAndShowsTheRecordsOfAPartition() throws IOException {
         try (BrowserPage page = Chromium.orSkip(dir, ConsolePartitionsTest.class).open()) {
-            page.go(origin() + "/");
+            page.go(origin() + "/segments");
             until(page, "document.querySelectorAll('#rows .row').length === 2");
 
             pressEnterOn(page, "orders");
@@ -138,20 +138,21 @@ final class ConsolePartitionsTest {
             assertThat(page.text("document.activeElement.getAttribute('aria-expanded')"))
                     .isEqualTo("true");
             pressEnterOn(page, "orders@1 1");
-            until(page, "document.querySelectorAll('#browse-result tbody tr').length === 2");
+            page.pressEnterOn("[data-offset='1'] summary");
+            page.pressEnterOn("[data-offset='2'] summary");
 
-            assertThat(page.text("document.getElementById('browse-partition').value"))
-                    .isEqualTo("1");
-            assertThat(page.text("document.getElementById('browse-result').innerText"))
-                    .containsSubsequence(
-                            "<b>17</b>",
-                            "trace = abc",
-                            "none = null",
-                            "2001-02-0",
-                            "two eggs",
-                            "0xff00",
-                            "not before",
-                            "null value");
+            assertThat(page.text("document.getElementById('partition').value")).isEqualTo("1");
+            page.awaitText(
+                    "#entries",
+                    "0xff00",
+                    "null value",
+                    "Not before",
+                    Long.MAX_VALUE + " ms after 1970",
+                    "<b>17</b>",
+                    "trace = abc",
+                    "none = null",
+                    "2001-02-0",
+                    "two eggs");
             assertThat(page.complaints()).isEmpty();
         }
     }

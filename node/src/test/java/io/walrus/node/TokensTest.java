@@ -115,7 +115,14 @@ class TokensTest {
         try (NodeFixture node = withHttpPort(file)) {
             String basic =
                     Base64.getEncoder().encodeToString(("me:" + READER.token()).getBytes(UTF_8));
-            for (String path : List.of("/", "/metrics", "/api/v1/topics", "/api/v1/live")) {
+            for (String path :
+                    List.of(
+                            "/",
+                            "/metrics",
+                            "/api/v1/topics",
+                            "/api/v1/cluster/groups",
+                            "/topics",
+                            "/api/v1/live")) {
                 assertThat(status(node, path, "")).isEqualTo(401);
                 assertThat(status(node, path, "Bearer wrong")).isEqualTo(401);
                 assertThat(status(node, path, "Basic !!!")).isEqualTo(401);
@@ -140,6 +147,9 @@ class TokensTest {
             assertThat(status(node, entries, "Bearer " + READER.token())).isEqualTo(200);
             assertThat(status(node, "/metrics", "Bearer " + KEEPER.token())).isEqualTo(200);
             assertThat(status(node, entries, "Bearer " + KEEPER.token())).isEqualTo(403);
+            String search = "/api/v1/cluster/entries?topic=events&search=secret";
+            assertThat(status(node, search, "Bearer " + READER.token())).isEqualTo(200);
+            assertThat(status(node, search, "Bearer " + KEEPER.token())).isEqualTo(403);
         }
     }
 

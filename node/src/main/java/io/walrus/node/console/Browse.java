@@ -3,6 +3,7 @@ package io.walrus.node.console;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.observe.ClusterQuery;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
@@ -10,6 +11,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Shows entries by their place, moving no cursor. Bytes go out as base64 and are never decoded. */
@@ -24,6 +26,12 @@ final class Browse {
 
     private static final int HEADERS_MAX = 32;
 
+    /** The most that is shown of one record. */
+    static final int SHOWN_BYTES_MAX = ENTRY_BYTES_MAX + (1 + 2 * HEADERS_MAX) * FIELD_BYTES_MAX;
+
+    private static final String NOT_LOOPBACK =
+            "entries are served only if the HTTP port listens on a loopback address; use 'walrus tail', or a node whose --http-host is 127.0.0.1";
+
     private final ConsoleOptions options;
     private final EntrySource source;
 
@@ -37,10 +45,7 @@ final class Browse {
      */
     void answer(String topic, String token, HttpAnswer answer) {
         if (!options.isLoopback()) {
-            answer.problem(
-                    403,
-                    "entries are served only on a loopback address, because this port has no"
-                            + " authentication; use 'walrus tail', or open a tunnel to this machine");
+            answer.problem(403, NOT_LOOPBACK);
             return;
         }
         OptionalLong segment = answer.number("segment", 1, Integer.MAX_VALUE);
@@ -57,7 +62,22 @@ final class Browse {
                         (int) segment.getAsLong(),
                         offset.getAsLong(),
                         READ_BYTES_MAX);
-        source.read(token, read, reply -> tell(topic, read, reply, answer));
+        source.refusal(token, read)
+                .ifPresentOrElse(
+                        refused -> tell(topic, read, refused, answer),
+                        () ->
+                                source.ask(
+                                        read,
+                                        () -> true,
+                                        reply -> tell(topic, read, reply, answer)));
+    }
+
+    /** Returns why the entries of a partition may not be shown to the holder of a token. */
+    Optional<String> refusal(String storedName, String token) {
+        return options.isLoopback()
+                ? source.refusal(token, new RecordCommand.Read(storedName, 1, 0, 1))
+                        .map(ClusterQuery::reason)
+                : Optional.of(NOT_LOOPBACK);
     }
 
     private static void tell(
@@ -71,7 +91,7 @@ final class Browse {
         }
     }
 
-    private static int statusOf(ErrorCode code) {
+    static int statusOf(ErrorCode code) {
         if (code == ErrorCode.FORBIDDEN || code == ErrorCode.UNAUTHORIZED) {
             return 403;
         }
@@ -104,7 +124,7 @@ final class Browse {
     }
 
     /** Leaves out what the record does not have. */
-    private static JsonObject entry(long offset, StoredRecord stored) {
+    static JsonObject entry(long offset, StoredRecord stored) {
         TopicRecord record = stored.record();
         JsonObject entry =
                 new JsonObject()

@@ -5,6 +5,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.task.MemoryBudget;
@@ -25,6 +26,9 @@ public final class ConsoleVerticle extends VerticleBase {
     private static final long IDLE_MILLIS_MORE = 1_000;
 
     private static final int HEADER_BYTES_MAX = 8 << 10;
+
+    /** How long a page waits for other nodes before it is sent without their part. */
+    private static final long QUERY_MILLIS = 3_000;
 
     private final ConsoleOptions options;
     private final ServerSSLOptions tls;
@@ -62,12 +66,15 @@ public final class ConsoleVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
         var live = new LiveFeed(vertx, reports);
+        var browse = new Browse(options, entries);
+        var queries = new ClusterQuery.Factory(entries, QUERY_MILLIS);
         var requests =
                 new HttpRequests(
                         vertx,
                         options,
                         reports,
-                        new Browse(options, entries),
+                        browse,
+                        new ClusterApi(context, reports, queries, browse),
                         live,
                         new Page(),
                         mayLook);

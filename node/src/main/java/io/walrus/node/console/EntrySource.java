@@ -1,17 +1,17 @@
 package io.walrus.node.console;
 
+import io.walrus.node.observe.ClusterQuery;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import java.util.function.Consumer;
+import java.util.Optional;
 
-/** Reads entries by their place, wherever in the cluster they are; no cursor moves. */
-@FunctionalInterface
-public interface EntrySource {
+/** Gives the console access to the cluster. Any thread may call; nothing blocks. */
+public interface EntrySource extends ClusterQuery.Router {
 
     /**
-     * Answers once, on any thread; refuses who may not read that topic.
+     * Returns the refusal for a token that may not read the topic. {@link #ask} checks no rights.
      *
-     * @param token what the asker shows; empty if nothing
+     * @param token empty if the request has none
      */
-    void read(String token, RecordCommand.Read command, Consumer<Reply> answer);
+    Optional<Reply> refusal(String token, RecordCommand.Read command);
 }

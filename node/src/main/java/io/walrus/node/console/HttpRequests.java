@@ -21,11 +21,13 @@ import java.util.function.Predicate;
 final class HttpRequests {
 
     private static final String API = "/api/v1/";
+    private static final String CLUSTER_API = API + "cluster/";
 
     private final Vertx vertx;
     private final ConsoleOptions options;
     private final HttpReports reports;
     private final Browse browse;
+    private final ClusterApi cluster;
     private final LiveFeed live;
     private final Page page;
     private final Predicate<String> mayLook;
@@ -35,6 +37,7 @@ final class HttpRequests {
             ConsoleOptions options,
             HttpReports reports,
             Browse browse,
+            ClusterApi cluster,
             LiveFeed live,
             Page page,
             Predicate<String> mayLook) {
@@ -42,6 +45,7 @@ final class HttpRequests {
         this.options = options;
         this.reports = reports;
         this.browse = browse;
+        this.cluster = cluster;
         this.live = live;
         this.page = page;
         this.mayLook = mayLook;
@@ -119,6 +123,14 @@ final class HttpRequests {
 
     private void route(HttpServerRequest request, HttpAnswer answer) {
         String path = request.path();
+        if (path.startsWith(CLUSTER_API)) {
+            cluster.answer(
+                    path.substring(CLUSTER_API.length()),
+                    request.params(true),
+                    ShownToken.of(request),
+                    answer);
+            return;
+        }
         if (path.startsWith(API)) {
             api(path.substring(API.length()), request, answer);
             return;

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** The files of the console page, as they are in the jar. */
 final class Page {
@@ -26,13 +27,22 @@ final class Page {
         "help.js",
         "map.js",
         "charts.js",
-        "tables.js",
-        "browse.js",
+        "overview.js",
+        "router.js",
+        "lists.js",
+        "topics.js",
+        "groups.js",
+        "entries.js",
+        "payload.js",
         "icon.svg",
         "uPlot.iife.min.js",
         "uPlot.min.css",
         "uPlot.LICENSE.txt"
     };
+
+    /** The addresses of the console's views, which router.js tells apart. */
+    private static final Pattern VIEWS =
+            Pattern.compile("/(topics(/[^/]+)?|groups?|kafka-groups?|cursors|segments)?");
 
     /** One file and its media type. */
     record Part(String type, Buffer bytes) {}
@@ -44,11 +54,10 @@ final class Page {
             String type = TYPES.get(file.substring(file.lastIndexOf('.') + 1));
             parts.put("/" + file, new Part(type, read(file)));
         }
-        parts.put("/", parts.get("/index.html"));
     }
 
     Optional<Part> part(String path) {
-        return Optional.ofNullable(parts.get(path));
+        return Optional.ofNullable(parts.get(VIEWS.matcher(path).matches() ? "/index.html" : path));
     }
 
     private static Buffer read(String file) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.NodeTraits;
 import io.walrus.metadata.raft.RaftStatus;
 
 /** The members and how the metadata group stands, as JSON. */
@@ -42,6 +43,9 @@ final class ClusterReport {
         row.put("live", status.liveNodes().contains(node.id()));
         row.put("draining", status.view().isDraining(node.id()));
         row.put("voter", raft.voters().contains(node.id()));
+        NodeTraits traits = status.view().traitsOf(node.id());
+        row.put("zone", traits.zone());
+        row.put("nearlyFull", traits.isNearlyFull());
         row.put("boot", node.boot());
         row.put("segmentsLed", status.topicCounts().ledBy(node.id()));
         Long index = raft.replicatedIndex().get(node.id());

@@ -194,29 +194,53 @@ public final class HttpReports {
         return text(JSON.valueToTree(history.samples()));
     }
 
-    /** Everything that the console shows, with the events after a number. */
+    /** Everything that this node leads or coordinates, with the events after a number. */
     public CompletionStage<String> live(long eventsAfter) {
         return readers().thenApply(all -> text(liveReport(all, eventsAfter)));
     }
 
     private ObjectNode liveReport(Readers readers, long eventsAfter) {
+        ObjectNode report = overview(eventsAfter);
+        ArrayNode shown = report.putArray("topics");
+        topicsOfClients().limit(LIVE_TOPICS_MAX).forEach(topic -> shown.add(topics.recent(topic)));
+
+        report.set("cursors", JSON.valueToTree(readers.cursors()));
+        report.set("groups", JSON.valueToTree(readers.groups()));
+        report.set("kafkaGroups", kafkaGroupsNode(readers.kafkaGroups()));
+        return report;
+    }
+
+    /** Returns this node and the cluster's members, without looking at any topic. */
+    public ObjectNode overview(long eventsAfter) {
         recordEvents();
         ObjectNode report = NODES.objectNode();
         List<MetricHistory.Sample> samples = history.samples();
         report.set("node", NodeReport.of(status, healthNode()));
         report.set("cluster", ClusterReport.of(status));
         report.set("replicas", replicasNode());
-        ArrayNode shown = report.putArray("topics");
-        topicsOfClients().limit(LIVE_TOPICS_MAX).forEach(topic -> shown.add(topics.recent(topic)));
-        report.put("topicCount", status.topicCounts().topics());
-        report.set("cursors", JSON.valueToTree(readers.cursors()));
-        report.set("groups", JSON.valueToTree(readers.groups()));
-        report.set("kafkaGroups", kafkaGroupsNode(readers.kafkaGroups()));
+        TopicCensus.Counts counts = status.topicCounts();
+        report.put("topicCount", counts.topics());
+        report.put("partitionCount", counts.partitions());
         report.set("events", JSON.valueToTree(events.after(eventsAfter)));
         report.set(
                 "beat",
                 samples.isEmpty() ? null : JSON.valueToTree(samples.get(samples.size() - 1)));
         return report;
+    }
+
+    /** Returns the cluster's topics, partitions and cursors, for one request. */
+    public TopicPages topicPages(ClusterQuery query) {
+        return new TopicPages(status, query);
+    }
+
+    /** Returns the cluster's groups, for one request. */
+    public GroupPages groupPages(ClusterQuery query) {
+        return new GroupPages(status.view(), query);
+    }
+
+    /** Returns the cluster's Kafka consumer groups, for one request. */
+    public KafkaGroupPages kafkaGroupPages(ClusterQuery query) {
+        return new KafkaGroupPages(status.view(), query);
     }
 
     private static String text(JsonNode json) {

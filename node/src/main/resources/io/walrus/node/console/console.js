@@ -1,65 +1,60 @@
-// Puts the parts together: the history once, then a picture of the node each second.
-import {Browser} from './browse.js';
-import {Charts} from './charts.js';
-import {listenForHelp} from './help.js';
-import {SegmentMap} from './map.js';
-import * as tables from './tables.js';
+// Shows the view that the address names. A view has an element, update() for a change of its parameters, and stop().
+import {groupList, groupPage, kafkaGroupList, kafkaGroupPage} from './groups.js';
+import {listenForShortcuts} from './help.js';
+import {byId, el, safe} from './look.js';
+import {segmentList} from './map.js';
+import {overview} from './overview.js';
+import {params, startRouter} from './router.js';
+import {cursorList, topicList, topicPage} from './topics.js';
 
-const EVENTS_KEPT = 1000;
+const titled = (title, list) => ({title, create: () => {
+  const view = list();
+  return {element: el('div', {}, el('h1', {tabIndex: -1}, title), view.element), update: () => view.update(), stop: () => view.stop()};
+}});
 
-const browser = new Browser();
-const map = new SegmentMap((topic, segment, offset) => browser.enter(topic, segment, offset));
-const charts = new Charts();
-let events = [];
-let life = null;
-
-function show(picture) {
-  if (life !== null && life !== picture.node.startedMillis) events = [];
-  life = picture.node.startedMillis;
-  const newest = events.length > 0 ? events[events.length - 1].number : 0;
-  events = [...events, ...picture.events.filter(event => event.number > newest)].slice(-EVENTS_KEPT);
-  tables.health(picture.node);
-  tables.tiles(picture);
-  tables.replicas(picture.replicas);
-  map.show(picture, events);
-  if (picture.beat) charts.add([picture.beat]);
-  tables.cursors(picture.cursors);
-  tables.groups(picture.groups);
-  tables.kafkaGroups(picture.kafkaGroups);
-  tables.cluster(picture.cluster);
-  tables.disk(picture.node);
-  tables.events(events);
-  browser.topics(picture.topics);
-  document.body.dataset.pictures = Number(document.body.dataset.pictures ?? 0) + 1;
+function decoded(part) {
+  try { return decodeURIComponent(part); } catch { return part; }
 }
 
-async function ask(what) {
-  const response = await fetch(`/api/v1/${what}`);
-  return response.json();
-}
-
-/**
- * With "?still" the page shows one picture and stays as it is, for a print or a photograph; "?topic=…&segment=…&offset=…"
- * opens it at an entry, and "?event=…" shows the map as it was behind that many rotations.
- */
-async function start() {
-  const asked = new URLSearchParams(location.search);
-  try {
-    charts.add(await ask('history'));
-    show(await ask('picture'));
-    if (asked.has('event')) map.goTo(Number(asked.get('event')));
-    if (asked.has('topic')) browser.open(asked.get('topic'), asked.get('segment') ?? 1, asked.get('offset') ?? 0);
-  } catch {
-    tables.say('bad', 'The node is not responding. This page will reconnect automatically.');
+function route() {
+  const [, first, name] = location.pathname.split('/');
+  const topic = params().get('topic') ?? '';
+  const group = params().get('group') ?? '';
+  switch (first) {
+    case 'topics': return {section: '/topics', ...(name ? {title: decoded(name), create: () => topicPage(decoded(name))} : titled('Topics', topicList))};
+    case 'groups': return {section: '/groups', ...titled('Groups', groupList)};
+    case 'group': return {section: '/groups', title: `${group} of ${topic}`, create: () => groupPage(topic, group)};
+    case 'kafka-groups': return {section: '/kafka-groups', ...titled('Kafka groups', kafkaGroupList)};
+    case 'kafka-group': return {section: '/kafka-groups', title: group, create: () => kafkaGroupPage(group)};
+    case 'cursors': return {section: '/cursors', ...titled('Cursors', cursorList)};
+    case 'segments': return {section: '/segments', ...titled('Segments', segmentList)};
+    default: return {section: '/', title: 'Overview', create: () => overview};
   }
-  if (!asked.has('still')) follow();
 }
 
-function follow() {
-  const feed = new EventSource('/api/v1/live');
-  feed.addEventListener('message', message => show(JSON.parse(message.data)));
-  feed.addEventListener('error', () => tables.say('bad', 'The node is not responding. This page shows the last known state and will reconnect automatically.'));
+let view = null;
+let shown = null;
+
+function show() {
+  const {section, title, create} = route();
+  const key = `${location.pathname} ${title}`;
+  if (key === shown) {
+    view.update();
+    return;
+  }
+  const isFirst = view === null;
+  view?.stop();
+  shown = key;
+  view = create();
+  byId('view').replaceChildren(view.element);
+  document.title = `${safe(title)} · Walrus`;
+  for (const item of document.querySelectorAll('header nav a')) item.ariaCurrent = item.getAttribute('href') === section ? 'page' : null;
+  view.update();
+  if (!isFirst) {
+    scrollTo(0, 0);
+    document.querySelector('main h1').focus({preventScroll: true});
+  }
 }
 
-listenForHelp();
-start();
+listenForShortcuts();
+startRouter(show);

@@ -1,7 +1,7 @@
-// The keys of this page, told by "?" or by the button at the top.
+// The keys that work on every page, and the dialog that lists them.
 import {byId, focusKeeper} from './look.js';
 
-export function listenForHelp() {
+export function listenForShortcuts() {
   const dialog = byId('help');
   let giveFocusBack = () => {};
   const toggle = () => {
@@ -13,9 +13,14 @@ export function listenForHelp() {
   byId('help-close').addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => giveFocusBack());
   document.addEventListener('keydown', event => {
-    if (event.key === '?' && !event.ctrlKey && !event.altKey && !event.metaKey) {
+    if (event.ctrlKey || event.altKey || event.metaKey || event.target.matches('input[type=search]')) return;
+    if (event.key === '?') {
       event.preventDefault();
       toggle();
+    } else if (event.key === '/' && byId('search')) {
+      event.preventDefault();
+      byId('search').focus();
+      byId('search').select();
     }
   });
 }

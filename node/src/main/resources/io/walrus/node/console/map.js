@@ -1,21 +1,41 @@
 // The segment map: who wrote what, now and at any event that the node remembers.
-import {byId, clock, count, el, empty, fill} from './look.js';
+import {PagedList} from './lists.js';
+import {byId, clock, count, el, empty, entryCount, fill, link, plural, retention, total} from './look.js';
+import {nodeState} from './overview.js';
+import {api, go, params, placeAddress, topicAddress} from './router.js';
 
 const COLOURS = 8;
 const colour = node => String((node - 1) % COLOURS);
 
-const entries = number => number === 1 ? 'entry' : 'entries';
-
-const totals = topic => `${count(topic.segmentCount)} segment${topic.segmentCount === 1 ? '' : 's'}, ${count(topic.sealedEntries)} sealed ${entries(topic.sealedEntries)}`;
+/** Only the row of a whole topic has the entries of the open segments. */
+const totals = topic => plural(topic.segmentCount, 'segment')
+  + (topic.entries === undefined ? '' : `, ${topic.complete ? entryCount(topic.entries) : `${total(topic, 'entries')} entries`}`);
 
 /** Events from the time when a topic had one partition use its plain name. */
 const storedName = name => name.replace(/@0$/, '');
 
 const nodes = ids => `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
 
-export class SegmentMap {
-  constructor(onChoose) {
-    this.onChoose = onChoose;
+/** The map of one topic, or of all. */
+export function segmentList(topic) {
+  let map = null;
+  return new PagedList({path: 'segments', values: {topic}, what: 'topic', isSearchable: !topic,
+    none: empty('No topics yet. Create one:', 'walrus topic create events'),
+    async load(answer) { return {...answer, node: await nodeState()}; },
+    draw(body, answer) {
+      const isNew = !byId('rows');
+      if (isNew) {
+        body.replaceChildren(byId('map-template').content.cloneNode(true));
+        map = new SegmentMap();
+      }
+      map.show(answer.rows, answer.node);
+      if (isNew && params().has('event')) map.goTo(Number(params().get('event')));
+    }});
+}
+
+class SegmentMap {
+  constructor() {
+    this.rows = byId('rows');
     this.topics = [];
     this.steps = [];
     this.isNow = true;
@@ -37,11 +57,10 @@ export class SegmentMap {
     this.draw();
   }
 
-  show(picture, events) {
-    this.topics = picture.topics;
-    this.topicCount = picture.topicCount;
-    this.nodes = picture.cluster.nodes;
-    this.leader = picture.cluster.raft.leader;
+  show(topics, {cluster, events}) {
+    this.topics = topics;
+    this.nodes = cluster.nodes;
+    this.leader = cluster.raft.leader;
     this.steps = events.filter(event => event.segments > 0);
     const when = byId('when');
     when.max = this.steps.length;
@@ -66,13 +85,12 @@ export class SegmentMap {
     if (state.isFetching) return;
     state.isFetching = true;
     try {
-      const response = await fetch(`/api/v1/topics/${encodeURIComponent(name)}`);
-      state.partitions = (await response.json()).partitionDetails ?? state.partitions;
+      state.partitions = (await api(`topics/${encodeURIComponent(name)}`)).partitionDetails ?? state.partitions;
     } catch {
-      // The status line reports a node that does not respond, and the next picture tries again.
+      // The status line reports a node that does not respond, and the next refresh tries again.
     }
     state.isFetching = false;
-    this.draw();
+    if (this.rows.isConnected) this.draw();
   }
 
   /** How many segments a topic had behind step number `at`. */
@@ -89,15 +107,8 @@ export class SegmentMap {
     byId('when-text').textContent = this.steps.length === 0 ? 'now (no rollovers yet)'
       : this.isNow ? 'now' : at === 0 ? 'before the first event' : `${clock(this.steps[at - 1].millis)}, event ${at} of ${this.steps.length}`;
     this.legend();
-    if (this.topics.length === 0) {
-      fill(byId('rows'), empty('No topics yet. Create one:', 'walrus topic create events'));
-      return;
-    }
     const active = document.activeElement?.dataset?.key;
     const rows = this.topics.flatMap(topic => topic.partitions > 1 ? this.partitionRows(topic, at) : [this.row(topic, at)]).filter(row => row);
-    if (this.topicCount > this.topics.length) {
-      rows.push(empty(`${count(this.topicCount - this.topics.length)} more topics are listed at /api/v1/topics`));
-    }
     // The one stop for Tab is set before the rows are compared with what stands there: a map that says the same stays as it is.
     const cells = rows.flatMap(row => [...row.querySelectorAll('button.cell')]);
     const stop = cells.find(cell => cell.dataset.key === (active ?? this.focused)) ?? cells[cells.length - 1];
@@ -113,10 +124,10 @@ export class SegmentMap {
     const toggle = el('button', {type: 'button', className: 'toggle', 'data-key': topic.name, 'aria-expanded': String(partitions !== undefined)}, `${count(topic.partitions)} partitions`);
     const cells = partitions || !this.isNow ? [] : topic.openSegments.map((segment, i) => this.cell({name: `${topic.name}@${i}`}, segment, false));
     if (cells.length > 0 && topic.partitions > cells.length) cells.push(el('span', {className: 'more'}, `${count(topic.partitions - cells.length)} more`));
-    const rows = [el('div', {className: 'row'}, el('div', {className: 'name'}, topic.name, toggle, el('small', {}, totals(topic)), el('small', {}, `keeps ${topic.retention}`)), el('div', {className: 'cells'}, ...cells))];
+    const rows = [el('div', {className: 'row'}, el('div', {className: 'name'}, link(topicAddress(topic.name), topic.name), toggle, el('small', {}, totals(topic)), el('small', {}, `keeps ${retention(topic.retention)}`)), el('div', {className: 'cells'}, ...cells))];
     rows.push(...(partitions ?? []).map(partition => this.row(partition, at, true)));
     if (partitions?.length > 0 && topic.partitions > partitions.length) {
-      rows.push(empty(`The other ${count(topic.partitions - partitions.length)} partitions are at /api/v1/topics/${topic.name}@NUMBER`));
+      rows.push(empty(`The other ${count(topic.partitions - partitions.length)} partitions are listed on the topic's Partitions tab.`));
     }
     return rows;
   }
@@ -130,14 +141,14 @@ export class SegmentMap {
     if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} earlier`));
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
     const where = holders.length > 0 ? `on ${nodes(holders)}` : 'not on any node';
-    const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${topic.retention}`])];
-    return el('div', {className: isPartition ? 'row partition' : 'row'}, el('div', {className: 'name'}, topic.name, ...about.map(text => el('small', {}, text))), el('div', {className: 'cells'}, ...cells));
+    const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${retention(topic.retention)}`])];
+    return el('div', {className: isPartition ? 'row partition' : 'row'}, el('div', {className: 'name'}, isPartition ? topic.name : link(topicAddress(topic.name), topic.name), ...about.map(text => el('small', {}, text))), el('div', {className: 'cells'}, ...cells));
   }
 
   cell(topic, segment, wasOpen) {
     const state = wasOpen ? 'open' : segment.state;
     const says = `${topic.name}, segment ${segment.number}: node ${segment.leader}, ${state}`
-      + (segment.entries === undefined || wasOpen ? '' : `, ${count(segment.entries)} ${entries(segment.entries)}`) + `, epoch ${segment.epoch}`
+      + (segment.entries === undefined || wasOpen ? '' : `, ${entryCount(segment.entries)}`) + `, epoch ${segment.epoch}`
       + (segment.replicas.length > 0 ? `, on ${nodes(segment.replicas)}` : ', not on any node')
       + (segment.missingReplicas > 0 ? `, ${segment.missingReplicas} replica${segment.missingReplicas === 1 ? '' : 's'} missing` : '');
     return el('button', {type: 'button', className: 'cell', tabIndex: -1, 'data-state': state, 'data-missing': String(segment.missingReplicas), 'data-leader': colour(segment.leader),
@@ -161,7 +172,7 @@ export class SegmentMap {
   choose(target) {
     if (!target.dataset?.key) return;
     const [name, number] = target.dataset.key.split(' ');
-    if (number === undefined) this.toggle(name); else this.onChoose(name, Number(number), Number(target.dataset.start));
+    if (number === undefined) this.toggle(name); else go(placeAddress(name, number, target.dataset.start));
   }
 
   move(event) {

@@ -1,7 +1,9 @@
 package io.walrus.node.browser;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 
 /** A page in a real browser, with somebody at the keys. Every call waits until the page took it. */
 public final class BrowserPage implements AutoCloseable {
@@ -22,17 +25,18 @@ public final class BrowserPage implements AutoCloseable {
     private record Key(int number, String text) {}
 
     private static final Map<String, Key> KEYS =
-            Map.of(
-                    "Tab", new Key(9, ""),
-                    "Enter", new Key(13, "\r"),
-                    "Escape", new Key(27, ""),
-                    "End", new Key(35, ""),
-                    "Home", new Key(36, ""),
-                    "ArrowLeft", new Key(37, ""),
-                    "ArrowUp", new Key(38, ""),
-                    "ArrowRight", new Key(39, ""),
-                    "ArrowDown", new Key(40, ""),
-                    "?", new Key(191, "?"));
+            Map.ofEntries(
+                    Map.entry("Tab", new Key(9, "")),
+                    Map.entry("Enter", new Key(13, "\r")),
+                    Map.entry("Escape", new Key(27, "")),
+                    Map.entry("End", new Key(35, "")),
+                    Map.entry("Home", new Key(36, "")),
+                    Map.entry("ArrowLeft", new Key(37, "")),
+                    Map.entry("ArrowUp", new Key(38, "")),
+                    Map.entry("ArrowRight", new Key(39, "")),
+                    Map.entry("ArrowDown", new Key(40, "")),
+                    Map.entry("/", new Key(191, "/")),
+                    Map.entry("?", new Key(191, "?")));
 
     private final DevTools tools;
     private final Runnable end;
@@ -70,6 +74,45 @@ public final class BrowserPage implements AutoCloseable {
 
     public boolean is(String expression) {
         return text(expression).equals("true");
+    }
+
+    public void awaitTrue(String expression) {
+        patiently(expression).until(() -> is(expression));
+    }
+
+    /** Waits until the first element that matches a CSS selector shows these parts, in order. */
+    public void awaitText(String selector, String... parts) {
+        patiently(selector)
+                .untilAsserted(
+                        () ->
+                                assertThat(text(element(selector) + "?.innerText"))
+                                        .containsSubsequence(parts));
+    }
+
+    /** Waits for the first element that matches a CSS selector, and gives it the focus. */
+    public void focus(String selector) {
+        awaitTrue(
+                "(found => (found?.focus(), found?.matches(':focus')))("
+                        + element(selector)
+                        + ")");
+    }
+
+    public void pressEnterOn(String selector) {
+        focus(selector);
+        press("Enter");
+    }
+
+    /** Types into the element that has the focus. */
+    public void type(String text) {
+        tools.ask("Input.insertText", new JsonObject().put("text", text));
+    }
+
+    private static String element(String selector) {
+        return "document.querySelector(" + Json.encode(selector) + ")";
+    }
+
+    private static ConditionFactory patiently(String what) {
+        return await(what).atMost(Duration.ofSeconds(60)).pollInterval(Duration.ofMillis(20));
     }
 
     public void press(String key) {

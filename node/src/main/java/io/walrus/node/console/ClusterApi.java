@@ -1,0 +1,301 @@
+package io.walrus.node.console;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClusterQuery;
+import io.walrus.node.observe.HttpReports;
+import io.walrus.node.observe.Listing;
+import io.walrus.node.observe.TopicPages;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the paths under {@code /api/v1/cluster/}, which cover the whole cluster. Requests arrive
+ * on the event loop, and their pages are built on worker threads.
+ */
+final class ClusterApi {
+
+    private static final int REQUESTS_MAX = 32;
+
+    private static final String PATHS =
+            "overview, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
+                    + " kafka-group and entries";
+
+    /** Ends a request with an HTTP status and a message for the user. */
+    private static final class RequestRefused extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        private final int status;
+        private final String reason;
+
+        RequestRefused(int status, String reason) {
+            super(reason, null, false, false);
+            this.status = status;
+            this.reason = reason;
+        }
+    }
+
+    private final Context context;
+    private final HttpReports reports;
+    private final ClusterQuery.Factory queries;
+    private final Browse browse;
+    private int running;
+
+    ClusterApi(Context context, HttpReports reports, ClusterQuery.Factory queries, Browse browse) {
+        this.context = context;
+        this.reports = reports;
+        this.queries = queries;
+        this.browse = browse;
+    }
+
+    void answer(String path, MultiMap params, String token, HttpAnswer answer) {
+        if (running >= REQUESTS_MAX) {
+            answer.response().putHeader("Retry-After", "1");
+            answer.problem(
+                    503, "this node is already building " + REQUESTS_MAX + " pages; try again");
+            return;
+        }
+        running++;
+        Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
+        ClusterQuery query = queries.start(worker);
+        var request = new Request(query, params, token);
+        CompletionStage<String> text =
+                CompletableFuture.completedStage(path)
+                        .thenComposeAsync(request::page, worker)
+                        .thenApplyAsync(page -> query.withProblems(page).toString(), worker);
+        Future.fromCompletionStage(text, context)
+                .onComplete(
+                        done -> {
+                            running--;
+                            query.end();
+                        })
+                .onComplete(json -> answer.json(200, json), failure -> refuse(failure, answer));
+    }
+
+    private static void refuse(Throwable failure, HttpAnswer answer) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof RequestRefused refused) {
+            answer.problem(refused.status, refused.reason);
+        } else {
+            answer.failed(failure);
+        }
+    }
+
+    /** One request with its parameters. */
+    private final class Request {
+        private final ClusterQuery query;
+        private final MultiMap params;
+        private final String token;
+
+        Request(ClusterQuery query, MultiMap params, String token) {
+            this.query = query;
+            this.params = params;
+            this.token = token;
+        }
+
+        CompletionStage<ObjectNode> page(String path) {
+            return switch (path) {
+                case "overview" ->
+                        CompletableFuture.completedStage(
+                                reports.overview(number("after", 0).orElse(0L)));
+                case "topics" -> reports.topicPages(query).topics(listing());
+                case "topic" -> reports.topicPages(query).topic(topic());
+                case "partitions" -> reports.topicPages(query).partitions(topic(), listing());
+                case "segments" -> reports.topicPages(query).segments(topicIfGiven(), listing());
+                case "cursors" -> reports.topicPages(query).cursors(topicIfGiven(), listing());
+                case "groups" -> reports.groupPages(query).groups(topicIfGiven(), listing());
+                case "group" -> group();
+                case "kafka-groups" ->
+                        reports.kafkaGroupPages(query).groups(topicIfGiven(), listing());
+                case "kafka-group" ->
+                        reports.kafkaGroupPages(query).group(required("group"), listing());
+                case "entries" -> entries();
+                default ->
+                        throw new RequestRefused(
+                                404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
+            };
+        }
+
+        private CompletionStage<ObjectNode> group() {
+            TopicMetadata topic = topic();
+            return reports.groupPages(query)
+                    .group(topic, required("group"), listing())
+                    .orElseThrow(
+                            () ->
+                                    new RequestRefused(
+                                            404,
+                                            "topic %s has no such group; 'walrus group list %s' lists its groups"
+                                                    .formatted(topic.name(), topic.name())));
+        }
+
+        private CompletionStage<ObjectNode> entries() {
+            TopicMetadata partition = partition();
+            browse.refusal(partition.name(), token)
+                    .ifPresent(
+                            reason -> {
+                                throw new RequestRefused(403, reason);
+                            });
+            var search = new TextSearch(search());
+            List<String> starts =
+                    Stream.of("before", "from", "time", "segment", "since")
+                            .filter(params::contains)
+                            .toList();
+            if (starts.size() > 1) {
+                throw new RequestRefused(
+                        400,
+                        "expected at most one of before, from, time, segment and since, got "
+                                + String.join(" and ", starts));
+            }
+            long before = number("before", 0).orElse(Long.MAX_VALUE);
+            long since = number("since", 0).orElse(0L);
+            // The end is fetched last, so that it is not before the offset of a time.
+            return from(partition)
+                    .thenCompose(
+                            from ->
+                                    TopicPages.endOf(query, partition)
+                                            .thenCompose(
+                                                    end ->
+                                                            scan(
+                                                                    partition, search, from, before,
+                                                                    since, end)));
+        }
+
+        /** Without the leader, the sealed entries can still be read from their other replicas. */
+        private CompletionStage<ObjectNode> scan(
+                TopicMetadata partition,
+                TextSearch search,
+                Optional<Long> from,
+                long before,
+                long since,
+                Optional<Long> knownEnd) {
+            long start = partition.startOffset();
+            long end = Math.max(start, knownEnd.orElse(partition.sealedEndOffset()));
+            long origin = Math.max(start, Math.min(end, from.orElse(before)));
+            long limit = from.isPresent() ? end : Math.min(origin, Math.max(start, since));
+            if (knownEnd.isEmpty()) {
+                query.extend();
+            }
+            return new EntryScan(query, partition, search, origin, limit)
+                    .run()
+                    .thenApply(
+                            page ->
+                                    page.put("topicId", partition.id())
+                                            .put("start", start)
+                                            .put("end", end)
+                                            .put("complete", knownEnd.isPresent()));
+        }
+
+        /** Returns the topic offset at which a forward scan starts, or empty for a backward one. */
+        private CompletionStage<Optional<Long>> from(TopicMetadata partition) {
+            Optional<Long> time = number("time", 0);
+            if (time.isPresent()) {
+                return query.ask(partition, new Command.PlaceAt(partition.name(), time.get()))
+                        .thenApply(reply -> expect(Reply.Place.class, reply))
+                        .thenCompose(place -> offsetOf(partition, place.segment(), place.offset()));
+            }
+            Optional<Long> segment = number("segment", 1);
+            if (segment.isEmpty()) {
+                return CompletableFuture.completedStage(number("from", 0));
+            }
+            int number = (int) Math.min(Integer.MAX_VALUE, segment.get());
+            return partition.isRemoved(number)
+                    ? CompletableFuture.completedStage(Optional.of(partition.startOffset()))
+                    : offsetOf(partition, number, number("offset", 0).orElse(0L));
+        }
+
+        private CompletionStage<Optional<Long>> offsetOf(
+                TopicMetadata partition, int segment, long offset) {
+            return query.ask(
+                            partition,
+                            new RecordCommand.OffsetOf(partition.name(), segment, offset))
+                    .thenApply(reply -> new JsonObject(expect(Reply.Json.class, reply).text()))
+                    .thenApply(json -> Optional.of(json.getLong("offset")));
+        }
+
+        private <R extends Reply> R expect(Class<R> type, Reply reply) {
+            if (type.isInstance(reply)) {
+                return type.cast(reply);
+            }
+            throw new RequestRefused(
+                    reply instanceof Reply.Err err ? Browse.statusOf(err.code()) : 503,
+                    "cannot find that place: " + ClusterQuery.reason(reply));
+        }
+
+        private TopicMetadata partition() {
+            TopicMetadata topic = topic();
+            long index = number("partition", 0).orElse(0L);
+            return reports.find(topic.name() + "@" + index)
+                    .orElseThrow(
+                            () ->
+                                    new RequestRefused(
+                                            404,
+                                            "partition: expected a number from 0 to %d, got %d"
+                                                    .formatted(topic.partitions() - 1, index)));
+        }
+
+        private @Nullable TopicMetadata topicIfGiven() {
+            return params.contains("topic") ? topic() : null;
+        }
+
+        private TopicMetadata topic() {
+            String name = required("topic");
+            return reports.find(name)
+                    .filter(found -> found.topicName().equals(name) && !found.isInternal())
+                    .orElseThrow(
+                            () ->
+                                    new RequestRefused(
+                                            404, "unknown topic; it may have been deleted"));
+        }
+
+        private Listing listing() {
+            return new Listing(
+                    search(), (int) Math.min(Integer.MAX_VALUE, number("page", 1).orElse(1L)));
+        }
+
+        private String search() {
+            String text = params.contains("search") ? required("search") : "";
+            if (text.length() > TextSearch.LENGTH_MAX) {
+                throw new RequestRefused(
+                        400,
+                        "search: expected at most %d characters, got %d"
+                                .formatted(TextSearch.LENGTH_MAX, text.length()));
+            }
+            return text;
+        }
+
+        private String required(String name) {
+            String given = params.get(name);
+            if (given == null) {
+                throw new RequestRefused(400, "this path requires the parameter '" + name + "'");
+            }
+            return given;
+        }
+
+        private Optional<Long> number(String name, long min) {
+            String given = params.get(name);
+            if (given == null) {
+                return Optional.empty();
+            }
+            if (!given.matches("[0-9]{1,18}") || Long.parseLong(given) < min) {
+                throw new RequestRefused(
+                        400,
+                        "%s: expected a number of at least %d with up to 18 digits, got '%s'"
+                                .formatted(name, min, given));
+            }
+            return Optional.of(Long.parseLong(given));
+        }
+    }
+}

@@ -1,0 +1,214 @@
+package io.walrus.node.console;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClusterQuery;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Collects one page of a partition's entries, starting at a topic offset and moving towards older
+ * or newer ones. It reports the range that it has examined, so the next scan can continue there.
+ *
+ * <p>The log can only be read forwards. A backward scan therefore reads a chunk that should end at
+ * its position, and retries with a shorter chunk if the reply stops before that.
+ *
+ * <p>The steps run one after the other, on the query's worker.
+ */
+final class EntryScan {
+
+    static final int ENTRIES_MAX = 50;
+    static final int SCANNED_ENTRIES_MAX = 50_000;
+    private static final int SCANNED_BYTES_MAX = 32 << 20;
+    private static final int SHOWN_BYTES_MAX = 1 << 20;
+    private static final int READ_BYTES_MIN = 32 << 10;
+    private static final int READ_BYTES_MAX = 512 << 10;
+
+    private final ClusterQuery query;
+    private final TopicMetadata partition;
+    private final TextSearch search;
+    private final long origin;
+    private final long limit;
+    private final boolean isBackward;
+    private final Deque<JsonObject> newestFirst = new ArrayDeque<>();
+
+    /** The boundary between the examined offsets and the rest. */
+    private long position;
+
+    private int chunkEntries = ENTRIES_MAX;
+    private int readBytes = READ_BYTES_MIN;
+    private long scannedEntries;
+    private long scannedBytes;
+    private long shownBytes;
+    private boolean hasFailed;
+
+    /** Scans the offsets between {@code origin} and {@code limit}, which may be the lower one. */
+    EntryScan(
+            ClusterQuery query,
+            TopicMetadata partition,
+            TextSearch search,
+            long origin,
+            long limit) {
+        this.query = query;
+        this.partition = partition;
+        this.search = search;
+        this.origin = origin;
+        this.limit = limit;
+        this.isBackward = limit < origin;
+        this.position = origin;
+    }
+
+    /** Completes with the entries, newest first, and the examined range {@code [from, to)}. */
+    CompletionStage<ObjectNode> run() {
+        boolean isExhausted =
+                scannedEntries >= SCANNED_ENTRIES_MAX
+                        || (scannedBytes >= SCANNED_BYTES_MAX && position != origin);
+        if (position == limit || hasFailed || isFull() || isExhausted) {
+            return CompletableFuture.completedStage(page());
+        }
+        return ask(new RecordCommand.Locate(partition.name(), isBackward ? position - 1 : position))
+                .thenCompose(this::readAround)
+                .thenComposeAsync(done -> run(), query.worker());
+    }
+
+    private boolean isFull() {
+        return newestFirst.size() == ENTRIES_MAX || shownBytes >= SHOWN_BYTES_MAX;
+    }
+
+    private CompletionStage<Reply> ask(Command.OnTopic command) {
+        return query.ask(partition, new PinnedCommand(partition.id(), 0, command));
+    }
+
+    /** Reads the chunk that starts, or in a backward scan ends, with the located entry. */
+    private CompletionStage<Void> readAround(Reply located) {
+        if (!(located instanceof Reply.Place next)) {
+            fail(located);
+            return CompletableFuture.completedStage(null);
+        }
+        long earlier =
+                isBackward
+                        ? Math.min(next.offset(), Math.min(chunkEntries, position - limit) - 1)
+                        : 0;
+        var read =
+                new RecordCommand.Read(
+                        partition.name(), next.segment(), next.offset() - earlier, readBytes);
+        return ask(read)
+                .thenAcceptAsync(
+                        reply -> {
+                            if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
+                                take(batch.entries(), batch.nextOffset() - batch.entries().size());
+                            } else if (reply instanceof Reply.Err err
+                                    && err.code() == ErrorCode.GONE) {
+                                skipSegment(next, err);
+                            } else {
+                                fail(reply);
+                            }
+                        },
+                        query.worker());
+    }
+
+    private void take(List<Buffer> entries, long firstInSegment) {
+        long bytes = entries.stream().mapToLong(Buffer::length).sum();
+        scannedBytes += bytes;
+        long first = StoredRecord.decode(entries.get(0)).topicOffset();
+        long next = (isBackward ? position - 1 : position) - first;
+        if (first == StoredRecord.NO_OFFSET || next < 0) {
+            fail(new Reply.Err(ErrorCode.GONE, "the partition changed during the read; try again"));
+        } else if (next >= entries.size()) {
+            chunkEntries = (int) Math.max(1, Math.min(entries.size(), (next + 1) / 2));
+            readBytes = READ_BYTES_MAX;
+        } else {
+            int step = isBackward ? -1 : 1;
+            for (int i = (int) next;
+                    0 <= i && i < entries.size() && position != limit && !isFull();
+                    i += step) {
+                examine(entries.get(i), firstInSegment + i);
+                position += step;
+            }
+            planNextChunk(bytes / entries.size());
+        }
+    }
+
+    /** Leaves room for entries that are larger than the last ones. */
+    private void planNextChunk(long entryBytes) {
+        long wanted =
+                search.isEmpty() ? ENTRIES_MAX - newestFirst.size() : Command.BATCH_ENTRIES_MAX;
+        chunkEntries = (int) Math.max(1, Math.min(wanted, READ_BYTES_MAX * 3L / 4 / entryBytes));
+        readBytes =
+                (int)
+                        Math.max(
+                                READ_BYTES_MIN,
+                                Math.min(READ_BYTES_MAX, 2 * chunkEntries * entryBytes));
+    }
+
+    private void examine(Buffer entry, long offsetInSegment) {
+        scannedEntries++;
+        StoredRecord stored = StoredRecord.decode(entry);
+        if (search.matches(stored.record())) {
+            JsonObject shown = Browse.entry(offsetInSegment, stored);
+            shownBytes += Math.min(entry.length(), Browse.SHOWN_BYTES_MAX);
+            if (isBackward) {
+                newestFirst.addLast(shown);
+            } else {
+                newestFirst.addFirst(shown);
+            }
+        }
+    }
+
+    /** A lost segment must not hide the entries beyond it. */
+    private void skipSegment(Reply.Place next, Reply.Err lost) {
+        OptionalLong end =
+                partition
+                        .segment(next.segment())
+                        .map(SegmentMetadata::endOffset)
+                        .orElse(OptionalLong.empty());
+        if (end.isEmpty()) {
+            fail(lost);
+            return;
+        }
+        query.problem("Skipped segment %d: %s.".formatted(next.segment(), lost.message()));
+        position =
+                isBackward
+                        ? Math.max(limit, position - 1 - next.offset())
+                        : Math.min(limit, end.getAsLong());
+    }
+
+    /** The deadline is one of a search's limits, and no problem once it has made progress. */
+    private void fail(Reply reply) {
+        hasFailed = true;
+        boolean isLate = reply instanceof Reply.Err err && err.code() == ErrorCode.TIMED_OUT;
+        if (!isLate || search.isEmpty() || position == origin) {
+            query.problem(
+                    "Cannot read offset %d: %s."
+                            .formatted(
+                                    isBackward ? position - 1 : position,
+                                    ClusterQuery.reason(reply)));
+        }
+    }
+
+    private ObjectNode page() {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("from", Math.min(origin, position))
+                .put("to", Math.max(origin, position))
+                .put("scanned", scannedEntries)
+                .putRawValue(
+                        "entries", new RawValue(new JsonArray(List.copyOf(newestFirst)).encode()));
+    }
+}

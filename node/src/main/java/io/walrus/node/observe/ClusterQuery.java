@@ -1,0 +1,205 @@
+package io.walrus.node.observe;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.group.ConcurrencyLimit;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The requests that one page of the console sends to the cluster. They share a deadline, so a node
+ * that is down delays the page only once. A request that fails is recorded as a problem, and the
+ * page shows whatever else was fetched. Any thread may call.
+ */
+public final class ClusterQuery {
+
+    /** Sends a request to whichever node can answer it. */
+    @FunctionalInterface
+    public interface Router {
+        /**
+         * @param isWanted false once nobody waits for the reply
+         */
+        void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer);
+    }
+
+    /** Creates queries that share a limit on the requests in flight. */
+    public static final class Factory {
+        private final Router router;
+        private final long waitMillis;
+
+        /** Each node has its own limit, so that one that hangs does not starve the others. */
+        private final Map<Integer, ConcurrencyLimit> limits = new ConcurrentHashMap<>();
+
+        public Factory(Router router, long waitMillis) {
+            this.router = router;
+            this.waitMillis = waitMillis;
+        }
+
+        /**
+         * @param worker runs the work that is too long for an event loop
+         */
+        public ClusterQuery start(Executor worker) {
+            var query = new ClusterQuery(this, worker);
+            query.extend();
+            return query;
+        }
+    }
+
+    private static final int IN_FLIGHT_PER_NODE_MAX = 64;
+    private static final int PROBLEMS_MAX = 5;
+
+    private final Factory factory;
+    private final Executor worker;
+
+    private final Set<CompletableFuture<Reply>> pending = ConcurrentHashMap.newKeySet();
+
+    /** Guarded by this query's lock, as is {@link #problemCount}. */
+    private final Set<String> problems = new TreeSet<>();
+
+    private int problemCount;
+
+    /** Completes with true at the deadline, and with false if the deadline is replaced. */
+    private volatile CompletableFuture<Boolean> deadline = new CompletableFuture<>();
+
+    private ClusterQuery(Factory factory, Executor worker) {
+        this.factory = factory;
+        this.worker = worker;
+    }
+
+    /** Runs the work that is too long for an event loop. */
+    public Executor worker() {
+        return worker;
+    }
+
+    /**
+     * Sends a request, and completes with {@code TIMED_OUT} at the deadline. Never fails.
+     *
+     * @param led the partition whose leader is expected to answer
+     */
+    public CompletionStage<Reply> ask(TopicMetadata led, Command.OnTopic command) {
+        var reply = new CompletableFuture<Reply>();
+        pending.add(reply);
+        if (deadline.getNow(false)) {
+            expire();
+        }
+        factory.limits
+                .computeIfAbsent(
+                        led.lastSegment().leaderNode(),
+                        node -> new ConcurrencyLimit(IN_FLIGHT_PER_NODE_MAX))
+                .run(
+                        () -> {
+                            if (!reply.isDone()) {
+                                factory.router.ask(command, () -> !reply.isDone(), reply::complete);
+                            }
+                            return reply;
+                        });
+        return reply.whenComplete((answered, never) -> pending.remove(reply));
+    }
+
+    /**
+     * Sends a request for a JSON object, and records a problem if there is none.
+     *
+     * @param what completes the sentence "Cannot fetch …"
+     */
+    public CompletionStage<Optional<JsonObject>> json(
+            TopicMetadata led, Command.OnTopic command, String what) {
+        return expect(Reply.Json.class, led, command, what)
+                .thenApply(reply -> reply.map(json -> new JsonObject(json.text())));
+    }
+
+    /** Like {@link #json}, for any type of reply. */
+    public <R extends Reply> CompletionStage<Optional<R>> expect(
+            Class<R> type, TopicMetadata led, Command.OnTopic command, String what) {
+        return ask(led, command)
+                .thenApply(
+                        reply -> {
+                            if (type.isInstance(reply)) {
+                                return Optional.of(type.cast(reply));
+                            }
+                            problem(
+                                    "Cannot fetch %s from node %d: %s."
+                                            .formatted(
+                                                    what,
+                                                    led.lastSegment().leaderNode(),
+                                                    reason(reply)));
+                            return Optional.empty();
+                        });
+    }
+
+    /** Describes a reply that is not the expected one. */
+    public static String reason(Reply reply) {
+        if (!(reply instanceof Reply.Err err)) {
+            return "it sent no data";
+        }
+        return err.code() == ErrorCode.NO_COMMAND ? "it runs an earlier release" : err.message();
+    }
+
+    /** Records why the page is incomplete, as a sentence. */
+    public synchronized void problem(String sentence) {
+        if (!problems.contains(sentence)) {
+            problemCount++;
+            if (problems.size() < PROBLEMS_MAX) {
+                problems.add(sentence);
+            }
+        }
+    }
+
+    /** Adds the first problems, and the number of all of them, to a page. */
+    public synchronized ObjectNode withProblems(ObjectNode page) {
+        problems.forEach(page.putArray("problems")::add);
+        return page.put("problemCount", problemCount);
+    }
+
+    /** Abandons the unanswered requests, and cancels the timer. */
+    public void end() {
+        deadline.complete(true);
+    }
+
+    /** Restarts the deadline, for requests that had to wait for earlier ones to time out. */
+    public void extend() {
+        var next = new CompletableFuture<Boolean>();
+        CompletableFuture<Boolean> last = deadline;
+        deadline = next;
+        last.complete(false);
+        next.completeOnTimeout(true, factory.waitMillis, TimeUnit.MILLISECONDS)
+                .minimalCompletionStage()
+                .thenAccept(
+                        isLate -> {
+                            if (isLate) {
+                                expire();
+                            }
+                        });
+    }
+
+    private void expire() {
+        var late =
+                new Reply.Err(
+                        ErrorCode.TIMED_OUT,
+                        "no reply within %,d ms".formatted(factory.waitMillis));
+        List.copyOf(pending).forEach(reply -> reply.complete(late));
+    }
+
+    /** Starts a step for each item at once, and completes with the results in the same order. */
+    <T, R> CompletionStage<List<R>> each(List<T> items, Function<T, CompletionStage<R>> step) {
+        List<CompletableFuture<R>> steps =
+                items.stream().map(item -> step.apply(item).toCompletableFuture()).toList();
+        return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
+                .thenApplyAsync(
+                        done -> steps.stream().map(CompletableFuture::join).toList(), worker);
+    }
+}

@@ -1,0 +1,158 @@
+package io.walrus.node.observe;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.group.Groups;
+import io.walrus.node.group.InheritedGroups;
+import io.walrus.protocol.GroupCommand;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of the whole cluster, one page at a time. Their names come from the metadata, and
+ * their counts from their coordinators. An instance serves one request, on a worker thread.
+ */
+public final class GroupPages {
+
+    /** The counts that are summed over partitions, with their keys in the reply to GROUP. */
+    private static final Map<String, String> COUNTS =
+            new TreeMap<>(
+                    Map.of(
+                            "waiting", "waiting",
+                            "blocked", "blocked",
+                            "delayed", "delayed",
+                            "taken", "taken",
+                            "overdue", "overdue",
+                            "redelivered", "redelivered",
+                            "deadLetters", "dead_letters",
+                            "missed", "missed"));
+
+    private record Group(TopicMetadata topic, String name) {}
+
+    private final ClusterMetadata view;
+    private final ClusterQuery query;
+
+    GroupPages(ClusterMetadata view, ClusterQuery query) {
+        this.view = view;
+        this.query = query;
+    }
+
+    /** Lists the groups of one topic, or of all, with their counts summed over the partitions. */
+    public CompletionStage<ObjectNode> groups(@Nullable TopicMetadata only, Listing listing) {
+        List<Group> all =
+                (only == null ? ClientTopics.of(view) : Stream.of(only))
+                        .flatMap(topic -> namesIn(topic).map(name -> new Group(topic, name)))
+                        .toList();
+        return listing.fetch(
+                query, all, group -> group.topic().name() + " " + group.name(), this::summary);
+    }
+
+    private Stream<String> namesIn(TopicMetadata topic) {
+        return view.partitionsOf(topic.name()).stream()
+                .flatMap(partition -> Groups.namesIn(view, partition.id()))
+                .distinct()
+                .sorted();
+    }
+
+    /** Describes a group and lists its partitions; empty if the topic has no such group. */
+    public Optional<CompletionStage<ObjectNode>> group(
+            TopicMetadata topic, String name, Listing listing) {
+        var group = new Group(topic, name);
+        List<TopicMetadata> partitions = partitionsOf(group);
+        if (partitions.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                listing.fetch(
+                                query,
+                                partitions,
+                                ClientTopics::nameOf,
+                                (partition, max) -> partition(partition, name))
+                        .thenCombine(
+                                summary(group, Listing.PARTITIONS_PER_PAGE_MAX),
+                                (list, summary) -> list.set("summary", summary)));
+    }
+
+    private List<TopicMetadata> partitionsOf(Group group) {
+        return view.partitionsOf(group.topic().name()).stream()
+                .filter(
+                        partition ->
+                                stateTopic(partition, group.name()).isPresent()
+                                        || InheritedGroups.includes(view, partition, group.name()))
+                .toList();
+    }
+
+    /** The leader of this topic coordinates the group. */
+    private Optional<TopicMetadata> stateTopic(TopicMetadata partition, String group) {
+        return view.topic(new GroupTopic(partition.id(), group).name());
+    }
+
+    private CompletionStage<ObjectNode> summary(Group group, int max) {
+        List<TopicMetadata> partitions = partitionsOf(group);
+        ObjectNode row = JsonNodeFactory.instance.objectNode();
+        row.put("topic", group.topic().name()).put("group", group.name());
+        row.put("partitions", partitions.size());
+        return query.each(
+                        Listing.first(max, partitions, "group " + group.name(), query),
+                        partition -> state(partition, group.name()))
+                .thenApply(replies -> replies.stream().flatMap(Optional::stream).toList())
+                .thenApply(
+                        states ->
+                                sum(row, states)
+                                        .put("complete", states.size() == partitions.size()));
+    }
+
+    private CompletionStage<ObjectNode> partition(TopicMetadata partition, String group) {
+        ObjectNode row = TopicPages.rowOf(partition);
+        stateTopic(partition, group)
+                .ifPresent(own -> row.put("coordinator", own.lastSegment().leaderNode()));
+        return state(partition, group)
+                .thenApply(
+                        state -> {
+                            state.ifPresent(
+                                    known ->
+                                            row.put("segment", known.getInteger("segment"))
+                                                    .put("offset", known.getLong("offset")));
+                            return sum(row, state.stream().toList())
+                                    .put("complete", state.isPresent());
+                        });
+    }
+
+    private CompletionStage<Optional<JsonObject>> state(TopicMetadata partition, String group) {
+        return query.json(
+                stateTopic(partition, group).orElse(partition),
+                new GroupCommand.State(partition.name(), group),
+                "group " + group + " of " + ClientTopics.nameOf(partition));
+    }
+
+    /** Adds nothing if no coordinator has answered, so that an unknown count is not shown as 0. */
+    private static ObjectNode sum(ObjectNode row, List<JsonObject> states) {
+        if (states.isEmpty()) {
+            return row;
+        }
+        COUNTS.forEach(
+                (name, key) ->
+                        row.put(
+                                name,
+                                states.stream().mapToLong(one -> one.getLong(key, 0L)).sum()));
+        JsonObject first = states.get(0);
+        return row.put(
+                        "oldestMillis",
+                        states.stream()
+                                .mapToLong(one -> one.getLong("oldest_millis", 0L))
+                                .max()
+                                .orElse(0))
+                .put("maxDeliveries", first.getInteger("max_deliveries"))
+                .put("deadLetterTopic", first.getString("dead_letter_topic"))
+                .put("byKey", first.getBoolean("by_key", false));
+    }
+}

@@ -1,0 +1,224 @@
+package io.walrus.node.observe;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics, partitions and cursors of the whole cluster, one page at a time. An instance serves
+ * one request. Call it on a worker thread, because a list looks at every topic's metadata.
+ */
+public final class TopicPages {
+
+    /** A named cursor, or the shared cursor if it has no place in the metadata. */
+    private record Cursor(TopicMetadata partition, String name, Optional<CursorPosition> place) {}
+
+    private final NodeStatus status;
+    private final ClusterMetadata view;
+    private final ClusterQuery query;
+    private final TopicReports reports;
+
+    /**
+     * The cursors of a partition share one request for its end. Only the calling thread uses it.
+     */
+    private final Map<String, CompletionStage<Optional<Long>>> ends = new HashMap<>();
+
+    TopicPages(NodeStatus status, ClusterQuery query) {
+        this.status = status;
+        this.view = status.view();
+        this.query = query;
+        this.reports = new TopicReports(status);
+    }
+
+    /** Lists the topics by name. */
+    public CompletionStage<ObjectNode> topics(Listing listing) {
+        return listing.fetch(
+                query,
+                ClientTopics.of(view).toList(),
+                TopicMetadata::name,
+                (topic, max) -> summary(topic, reports.brief(topic), max));
+    }
+
+    /** Lists one topic, or all, with the newest segments. */
+    public CompletionStage<ObjectNode> segments(@Nullable TopicMetadata only, Listing listing) {
+        return listing.fetch(
+                query,
+                only == null ? ClientTopics.of(view).toList() : List.of(only),
+                TopicMetadata::name,
+                (topic, max) -> summary(topic, reports.recent(topic), max));
+    }
+
+    /** Describes a topic, given its partition 0. */
+    public CompletionStage<ObjectNode> topic(TopicMetadata topic) {
+        ObjectNode row = reports.brief(topic);
+        row.put("id", topic.id()).put("reads", topic.reads().word());
+        row.put("hasOwnRetention", topic.retention().isPresent());
+        topic.settings().forEach(row.putObject("settings")::put);
+        return summary(topic, row, Listing.PARTITIONS_PER_PAGE_MAX);
+    }
+
+    private CompletionStage<ObjectNode> summary(TopicMetadata topic, ObjectNode row, int max) {
+        List<TopicMetadata> partitions = view.partitionsOf(topic.name());
+        String groups = new GroupTopic(topic.id(), "").name();
+        row.put("groups", view.topics().subMap(groups, groups + Character.MAX_VALUE).size());
+        row.put("retention", view.retentionOf(topic).word());
+        row.put("replicas", view.replicasOf(topic));
+        row.put("missingReplicas", missingReplicas(partitions));
+        return query.each(Listing.first(max, partitions, topic.name(), query), this::endOf)
+                .thenApply(found -> withEntries(row, partitions, found));
+    }
+
+    /** A partition whose end is unknown counts with its sealed entries. */
+    private static ObjectNode withEntries(
+            ObjectNode row, List<TopicMetadata> partitions, List<Optional<Long>> ends) {
+        long entries = 0;
+        boolean isComplete = true;
+        for (int i = 0; i < partitions.size(); i++) {
+            TopicMetadata partition = partitions.get(i);
+            Optional<Long> end = i < ends.size() ? ends.get(i) : Optional.empty();
+            isComplete &= end.isPresent();
+            entries +=
+                    Math.max(0, end.orElse(partition.sealedEndOffset()) - partition.startOffset());
+        }
+        return row.put("entries", entries).put("complete", isComplete);
+    }
+
+    private long missingReplicas(List<TopicMetadata> partitions) {
+        var live = new LiveReplicas(view, status);
+        return partitions.stream()
+                .flatMapToLong(
+                        partition ->
+                                partition.segments().stream()
+                                        .mapToLong(segment -> live.missing(partition, segment)))
+                .sum();
+    }
+
+    /** Lists the partitions of a topic. */
+    public CompletionStage<ObjectNode> partitions(TopicMetadata topic, Listing listing) {
+        return listing.fetch(
+                query,
+                view.partitionsOf(topic.name()),
+                ClientTopics::nameOf,
+                (partition, max) -> endOf(partition).thenApply(end -> partition(partition, end)));
+    }
+
+    private ObjectNode partition(TopicMetadata partition, Optional<Long> end) {
+        ObjectNode row = rowOf(partition);
+        row.put("leader", partition.lastSegment().leaderNode());
+        partition.lastSegment().holders(view).stream()
+                .sorted()
+                .forEach(row.putArray("replicas")::add);
+        row.put("segmentCount", partition.segments().size());
+        row.put("missingReplicas", missingReplicas(List.of(partition)));
+        row.put("start", partition.startOffset());
+        end.ifPresent(known -> row.put("end", known));
+        return withEntries(row, List.of(partition), List.of(end));
+    }
+
+    /** Lists the cursors of one topic, or of all. Named cursors come before the shared ones. */
+    public CompletionStage<ObjectNode> cursors(@Nullable TopicMetadata only, Listing listing) {
+        List<TopicMetadata> partitions =
+                only == null
+                        ? ClientTopics.of(view)
+                                .flatMap(topic -> view.partitionsOf(topic.name()).stream())
+                                .toList()
+                        : view.partitionsOf(only.name());
+        var all = new ArrayList<Cursor>();
+        for (TopicMetadata partition : partitions) {
+            partition
+                    .namedCursors()
+                    .forEach(
+                            (name, place) ->
+                                    all.add(new Cursor(partition, name, Optional.of(place))));
+        }
+        partitions.forEach(one -> all.add(new Cursor(one, CursorLag.SHARED, Optional.empty())));
+        return listing.fetch(
+                query,
+                all,
+                cursor -> ClientTopics.nameOf(cursor.partition()) + " " + cursor.name(),
+                (cursor, max) -> cursor(cursor));
+    }
+
+    private CompletionStage<ObjectNode> cursor(Cursor cursor) {
+        TopicMetadata partition = cursor.partition();
+        ObjectNode row = rowOf(partition).put("cursor", cursor.name());
+        return placeOf(cursor)
+                .thenCompose(
+                        place ->
+                                place.map(known -> offsetOf(partition, known))
+                                        .orElse(CompletableFuture.completedStage(Optional.empty())))
+                .thenCombine(
+                        endOf(partition),
+                        (offset, end) -> {
+                            offset.ifPresent(known -> row.put("offset", known));
+                            end.ifPresent(known -> row.put("end", known));
+                            if (offset.isPresent() && end.isPresent()) {
+                                row.put("lag", Math.max(0, end.get() - offset.get()));
+                            }
+                            return row;
+                        });
+    }
+
+    private CompletionStage<Optional<CursorPosition>> placeOf(Cursor cursor) {
+        if (cursor.place().isPresent()) {
+            return CompletableFuture.completedStage(cursor.place());
+        }
+        TopicMetadata partition = cursor.partition();
+        return query.expect(
+                        Reply.Place.class,
+                        partition,
+                        new RecordCommand.SharedCursor(partition.name()),
+                        "the shared cursor of " + ClientTopics.nameOf(partition))
+                .thenApply(reply -> reply.map(at -> new CursorPosition(at.segment(), at.offset())));
+    }
+
+    /** A cursor before the oldest entry continues there, so removed entries are not lag. */
+    private CompletionStage<Optional<Long>> offsetOf(
+            TopicMetadata partition, CursorPosition place) {
+        if (place.compareTo(partition.beginning()) <= 0) {
+            return CompletableFuture.completedStage(Optional.of(partition.startOffset()));
+        }
+        return query.json(
+                        partition,
+                        new RecordCommand.OffsetOf(
+                                partition.name(), place.segment(), place.offset()),
+                        "the offsets of " + ClientTopics.nameOf(partition))
+                .thenApply(reply -> reply.map(json -> json.getLong("offset")));
+    }
+
+    private CompletionStage<Optional<Long>> endOf(TopicMetadata partition) {
+        return ends.computeIfAbsent(partition.name(), name -> endOf(query, partition));
+    }
+
+    /** Asks a partition's leader for the topic offset of the next entry. */
+    public static CompletionStage<Optional<Long>> endOf(
+            ClusterQuery query, TopicMetadata partition) {
+        return query.json(
+                        partition,
+                        new RecordCommand.Offsets(partition.name()),
+                        "the end of " + ClientTopics.nameOf(partition))
+                .thenApply(reply -> reply.map(json -> json.getLong("end")));
+    }
+
+    /** Starts a row about one partition. */
+    static ObjectNode rowOf(TopicMetadata partition) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("topic", partition.topicName())
+                .put("partition", partition.partition())
+                .put("partitions", partition.partitions());
+    }
+}

@@ -1,0 +1,181 @@
+// The entries of one partition, newest first: paging, jumps, search and the live tail.
+import {step} from './lists.js';
+import {byId, count, dayAndClock, el, empty, entryCount, failure, fill, plural, problems} from './look.js';
+import {entryRow} from './payload.js';
+import {api, go, here, params, Poller} from './router.js';
+
+const TAIL_MILLIS = 1000;
+const TAIL_ROWS_MAX = 500;
+
+/** Clears every parameter that selects a position. */
+const NEWEST = {before: null, from: null, offset: null, segment: null, time: null, tail: null};
+
+const offsets = (from, to) => to - from === 1 ? `offset ${count(from)}` : `offsets ${count(from)}–${count(to - 1)}`;
+
+export class EntryBrowser {
+  constructor(topic) {
+    this.topic = topic;
+    this.element = el('section', {}, byId('entries-template').content.cloneNode(true));
+    this.poller = new Poller(() => api('cluster/entries', this.request()), page => this.show(page), error => this.fail(error), 0);
+    const on = (id, type, handler) => this.element.querySelector(`#${id}`).addEventListener(type, handler);
+    on('entries-form', 'submit', event => { event.preventDefault(); this.submit(); });
+    on('start', 'change', () => { if (this.offerStart()) this.submit(); });
+    on('partition', 'change', () => go(here({...NEWEST, partition: byId('partition').value, time: params().get('time'), tail: params().get('tail')})));
+    on('format', 'change', () => go(here({format: byId('format').value}), {replace: true}));
+    on('tail', 'click', () => this.toggleTail());
+    on('entries', 'keydown', event => this.move(event));
+    on('entries', 'focusin', event => { if (event.target.matches('summary')) this.setTabStop(event.target); });
+  }
+
+  onTopic({partitions}) {
+    const select = byId('partition');
+    while (select.length < partitions) select.add(new Option(select.length));
+    byId('partition-label').hidden = partitions === 1;
+  }
+
+  update() {
+    const asked = params();
+    const isRedraw = this.format !== undefined && this.format !== (asked.get('format') ?? 'auto') && this.selection === here({format: null});
+    this.format = asked.get('format') ?? 'auto';
+    this.selection = here({format: null});
+    byId('format').value = this.format;
+    if (isRedraw) {
+      this.redraw();
+      return;
+    }
+    this.showControls(asked);
+    this.last = null;
+    this.poller.intervalMillis = this.isTailing ? TAIL_MILLIS : 0;
+    fill(byId('range'), asked.has('search') ? 'Searching…' : 'Loading…');
+    this.poller.restart();
+  }
+
+  stop() { this.poller.stop(); }
+
+  showControls(asked) {
+    this.isTailing = asked.has('tail');
+    byId('tail').setAttribute('aria-pressed', this.isTailing);
+    byId('partition').value = asked.get('partition') ?? 0;
+    byId('search').value = asked.get('search') ?? '';
+    byId('start').value = asked.has('time') ? 'time' : asked.has('offset') ? 'offset' : asked.get('from') === '0' ? 'oldest' : 'newest';
+    byId('offset').value = asked.get('offset') ?? '';
+    byId('time').value = dayAndClock(Number(asked.get('time') ?? Date.now())).replace(' ', 'T');
+    this.offerStart();
+  }
+
+  /** Shows the field that the selected start needs, and returns true if it needs none. */
+  offerStart() {
+    const start = byId('start').value;
+    for (const name of ['offset', 'time']) byId(`${name}-label`).hidden = byId(name).disabled = start !== name;
+    return start === 'newest' || start === 'oldest';
+  }
+
+  submit() {
+    const start = {
+      newest: () => ({tail: params().get('tail')}),
+      oldest: () => ({from: 0}),
+      offset: () => ({offset: byId('offset').valueAsNumber}),
+      time: () => ({time: new Date(byId('time').value).getTime()}),
+    }[byId('start').value]();
+    go(here({...NEWEST, ...start, search: byId('search').value}));
+  }
+
+  toggleTail() {
+    go(here(this.isTailing ? {...NEWEST, before: this.last?.to} : {...NEWEST, tail: 1}));
+  }
+
+  request() {
+    const asked = Object.fromEntries(params());
+    const place = this.isTailing ? {since: this.last?.to}
+      : asked.segment ? {segment: asked.segment, offset: asked.offset} : {before: asked.before, from: asked.offset ?? asked.from, time: asked.time};
+    return {topic: this.topic, partition: asked.partition, search: asked.search, ...place};
+  }
+
+  fail(error) {
+    fill(byId('entries-problems'), failure(error, this.last !== null));
+    if (this.last === null) ['range', 'entries', 'entries-pager', 'entries-pager-below'].forEach(id => fill(byId(id)));
+  }
+
+  show(page) {
+    fill(byId('entries-problems'), problems(page));
+    if (this.last && this.last.topicId !== page.topicId) {
+      // The topic was deleted and created again, so its offsets start over.
+      this.update();
+    } else if (this.last) {
+      this.append(page);
+    } else {
+      this.last = page;
+      this.entries = page.entries;
+      this.redraw();
+      this.describe(page);
+      this.markTarget(page);
+    }
+  }
+
+  redraw() {
+    const open = new Set([...byId('entries').querySelectorAll('details[open]')].map(row => row.dataset.offset));
+    const rows = (this.entries ?? []).map(entry => entryRow(entry, this.format));
+    if (this.drawn === this.selection) rows.forEach(row => { row.open = open.has(row.dataset.offset); });
+    this.drawn = this.selection;
+    byId('entries').replaceChildren(...(rows.length > 0 || !this.last ? rows : [this.nothing(this.last)]));
+    this.setTabStop(byId('entries').querySelector('summary'));
+  }
+
+  nothing(page) {
+    if (this.isTailing) return empty('Waiting for entries…');
+    if (page.problemCount > 0) return empty('No entries could be fetched.');
+    if (page.start === page.end) return empty('There are no entries. Append one:', `walrus put ${this.topic} 'hello'`);
+    return empty(page.scanned > 0 ? 'No entry in this range matches.' : page.from === page.end ? 'There are no entries at or after that point.' : 'There are no entries before that point.');
+  }
+
+  /** Adds what the live tail has found. If entries arrive faster than it shows them, it says how many it left out. */
+  append(page) {
+    if (page.to <= this.last.to || page.from === page.to) return;
+    const list = byId('entries');
+    const skipped = page.from - this.last.to;
+    this.last = page;
+    this.entries = [...page.entries, ...this.entries].slice(0, TAIL_ROWS_MAX);
+    if (page.entries.length > 0) list.querySelector('.empty')?.remove();
+    if (skipped > 0) list.prepend(el('p', {className: 'gap'}, `Skipped ${entryCount(skipped)} to keep up (${offsets(page.from - skipped, page.from)}).`));
+    list.prepend(...page.entries.map(entry => entryRow(entry, this.format)));
+    while (list.children.length > TAIL_ROWS_MAX) list.lastChild.remove();
+    if (!list.querySelector('summary[tabindex="0"]')) this.setTabStop(list.querySelector('summary'));
+  }
+
+  describe(page) {
+    const isSearch = params().has('search');
+    const all = page.end - page.start;
+    const range = page.from === page.to ? '' : offsets(page.from, page.to);
+    const searched = `Found ${plural(page.entries.length, 'match', 'matches')} in ${page.scanned === all ? `all ${entryCount(all)}` : `${count(page.scanned)} of ${entryCount(all)}`}`;
+    fill(byId('range'), this.isTailing ? `Following new entries${isSearch ? ' that match' : ''}.`
+      : !range ? entryCount(all) : isSearch ? `${searched} (${range}).` : `Showing ${range} of ${entryCount(all)}.`);
+    const newer = page.to < page.end && here({...NEWEST, from: page.to});
+    const older = page.from > page.start && here({...NEWEST, before: page.from});
+    for (const id of ['entries-pager', 'entries-pager-below']) {
+      fill(byId(id), !this.isTailing && (newer || older) && [step(isSearch ? 'Search newer' : 'Newer', newer), step(isSearch ? 'Search older' : 'Older', older)]);
+    }
+  }
+
+  /** A jump lands on the oldest entry of the page, which is its last row. */
+  markTarget(page) {
+    const row = byId('entries').querySelector(`[data-offset="${page.from}"]`);
+    if (!row || !['offset', 'time', 'segment'].some(name => params().has(name))) return;
+    if (params().has('segment')) byId('offset').value = page.from;
+    row.classList.add('target');
+    row.firstChild.focus();
+  }
+
+  setTabStop(summary) {
+    for (const other of byId('entries').querySelectorAll('summary')) other.tabIndex = other === summary ? 0 : -1;
+  }
+
+  move(event) {
+    const all = [...byId('entries').querySelectorAll('summary')];
+    const at = all.indexOf(event.target);
+    const next = at >= 0 && {ArrowDown: all[at + 1], ArrowUp: all[at - 1], Home: all[0], End: all.at(-1)}[event.key];
+    if (next) {
+      event.preventDefault();
+      next.focus();
+    }
+  }
+}

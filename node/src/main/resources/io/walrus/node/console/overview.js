@@ -1,0 +1,108 @@
+// The status line of every page, and the overview of the cluster and of this node.
+import {Charts} from './charts.js';
+import {badge, byId, bytes, clock, column, count, dayAndClock, el, empty, facts, fill, micros, numeric, plural, table, tiles} from './look.js';
+import {api, Poller} from './router.js';
+
+const EVENTS_KEPT = 1000;
+const EVENTS_SHOWN = 50;
+const GAP_MILLIS = 2500;
+
+let state = null;
+let charts = null;
+let chartedMillis = 0;
+let onFirstState;
+const firstState = new Promise(resolve => { onFirstState = resolve; });
+
+/** Resolves to the latest answer of /cluster/overview, with all events so far. */
+export const nodeState = () => firstState.then(() => state);
+
+async function load() {
+  const known = state?.events ?? [];
+  const answer = await api('cluster/overview', {after: known.at(-1)?.number});
+  // A restarted node numbers its events from the beginning.
+  if (state && state.node.startedMillis !== answer.node.startedMillis) return api('cluster/overview');
+  return {...answer, events: [...known, ...answer.events].slice(-EVENTS_KEPT)};
+}
+
+new Poller(load, answer => {
+  state = answer;
+  onFirstState();
+  fill(byId('who'), `Served by node ${state.node.id}`, el('br'), `Version ${state.node.version}`);
+  say(state.node.health.ready ? 'good' : 'bad', state.node.health.sentence);
+  draw();
+}, error => say('bad', `${error.message} This page shows the last known state and will reconnect automatically.`), 1000).restart();
+
+function say(mood, sentence) {
+  byId('health').dataset.state = mood;
+  fill(byId('health').querySelector('.sign'), mood === 'good' ? '✓' : '✕');
+  fill(byId('sentence'), sentence);
+}
+
+/** The overview is part of index.html, so that its charts survive a visit to another page. */
+export const overview = {
+  element: el('div'),
+  update() { byId('overview').hidden = false; draw(); },
+  stop() { byId('overview').hidden = true; },
+};
+
+function draw() {
+  if (!state || byId('overview').hidden) return;
+  drawCluster(state);
+  drawNode(state.node, state.beat ?? {}, state.cluster.raft);
+  drawCharts(state.beat);
+  fill(byId('events'), state.events.length === 0 ? empty('No events yet.') : table([
+    column('Time', event => clock(event.millis)), column('Event', event => event.kind), column('Topic', event => event.topic),
+    {...column('Details', event => event.what), className: 'text long'},
+  ], state.events.slice(-EVENTS_SHOWN).reverse()));
+}
+
+async function drawCharts(beat) {
+  charts ??= new Charts();
+  if (!beat) return;
+  const hasGap = beat.millis - chartedMillis > GAP_MILLIS;
+  chartedMillis = beat.millis;
+  charts.add(hasGap ? await api('history').catch(() => [beat]) : [beat]);
+}
+
+function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
+  const leader = cluster.raft.leader;
+  fill(byId('cluster-tiles'), tiles([
+    [leader ? `${cluster.nodes.filter(one => one.live).length} of ${cluster.nodes.length}` : 'unknown', 'nodes up'],
+    [count(topicCount), topicCount === 1 ? 'topic' : 'topics'],
+    [count(partitionCount), partitionCount === 1 ? 'partition' : 'partitions'],
+    [count(node.health.segmentsWithTooFewReplicas), 'under-replicated segments'],
+  ]));
+  byId('replicas').dataset.state = replicas.complete ? 'good' : 'bad';
+  fill(byId('replicas'), replicas.sentence);
+  const condition = one => !leader ? badge('unknown') : one.draining ? badge('draining') : one.live ? badge('up', 'good') : badge('down', 'bad');
+  fill(byId('nodes'), cluster.nodes.length === 0 ? empty('This node is not a member of a cluster yet.') : table([
+    column('Node', one => `Node ${one.id}${one.id === node.id ? ' (this node)' : ''}`),
+    column('State', one => [condition(one), one.nearlyFull && badge('disk nearly full', 'bad')]),
+    column('Role', one => one.id === leader ? 'voter, metadata leader' : one.voter ? 'voter' : 'learner'),
+    column('Zone', one => one.zone || '–'),
+    {...column('Client address', one => one.clientAddress), className: 'text double'},
+    numeric('Partitions led', one => count(one.segmentsLed)),
+    ...(cluster.nodes.some(one => one.replicatedIndex !== undefined) ? [numeric('Raft index', one => count(one.replicatedIndex))] : []),
+  ], cluster.nodes));
+}
+
+function drawNode(node, beat, raft) {
+  fill(byId('node-title'), `This node (node ${node.id})`);
+  fill(byId('tiles'), tiles([
+    [count(beat.entries), 'entries/s'],
+    [`${bytes(beat.bytes)}/s`, 'throughput'],
+    [micros(beat.appendP99), 'append p99'],
+    [micros(beat.syncP99), 'sync p99'],
+    [node.leaseMillisLeft > 0 ? `${(node.leaseMillisLeft / 1000).toFixed(1)} s` : 'none', 'lease remaining'],
+    [count(node.connections), 'connections'],
+  ]));
+  fill(byId('disk'),
+    el('p', {className: 'note'}, `${bytes(node.disk.freeBytes)} of ${bytes(node.disk.totalBytes)} is free. The log uses ${bytes(node.log.bytesOnDisk)} in ${plural(node.log.streams, 'stream')}.`),
+    el('progress', {max: node.disk.totalBytes, value: node.disk.totalBytes - node.disk.freeBytes, 'aria-label': 'Disk usage'}),
+    node.disk.forecast && el('p', {className: 'note'}, `Note: ${node.disk.forecast}.`),
+    facts([['Data', node.dataDir], ['fsync', node.fsync],
+      ['Syncs', `${count(node.log.syncs)}${node.log.failed ? ' (a sync FAILED; check the disk and restart this node)' : ''}`],
+      ['Last start', `${dayAndClock(node.startedMillis)}; ${node.recovery.summary}`]]));
+  fill(byId('raft'), facts([['Metadata leader', raft.leader ? `node ${raft.leader}` : 'unknown'], ['This node', raft.role], ['Term', count(raft.term)],
+    ['Last index', count(raft.lastIndex)], ['Applied index', count(raft.appliedIndex)]]));
+}

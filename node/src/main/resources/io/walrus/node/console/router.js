@@ -1,0 +1,92 @@
+// The address bar holds the state of every view. This file changes it, and fetches data from the node.
+
+const TIMEOUT_MILLIS = 20000;
+
+export const params = () => new URLSearchParams(location.search);
+
+/** With "?still", each view is fetched once. */
+const isStill = params().has('still');
+
+/** Leaves out the parameters that have no value. */
+export function address(path, values = {}) {
+  const query = new URLSearchParams(Object.entries(values).filter(([, value]) => value !== undefined && value !== null && value !== '')).toString();
+  return query ? `${path}?${query}` : path;
+}
+
+export const here = changes => address(location.pathname, {...Object.fromEntries(params()), ...changes});
+export const topicAddress = (name, values) => address(`/topics/${encodeURIComponent(name)}`, values);
+
+/** The name is that of a topic, or of a partition such as orders@2. */
+export function placeAddress(name, segment, offset) {
+  const [topic, partition] = name.split('@');
+  return topicAddress(topic, {partition, segment, offset});
+}
+
+let onChange = () => {};
+
+export function go(target, {replace = false} = {}) {
+  history[replace || target === location.pathname + location.search ? 'replaceState' : 'pushState'](null, '', target);
+  onChange();
+}
+
+export function startRouter(show) {
+  onChange = show;
+  addEventListener('popstate', show);
+  document.addEventListener('click', event => {
+    const href = event.target.closest('a[href]')?.getAttribute('href');
+    if (!href?.startsWith('/') || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    go(href);
+  });
+  go(withoutOldLink(), {replace: true});
+}
+
+/** Earlier releases had a single page, and linked to entries and events with parameters. */
+function withoutOldLink() {
+  const asked = params();
+  if (location.pathname === '/' && asked.get('topic')) return placeAddress(asked.get('topic'), asked.get('segment') ?? 1, asked.get('offset') ?? 0);
+  if (location.pathname === '/' && asked.has('event')) return address('/segments', {event: asked.get('event')});
+  return location.pathname + location.search;
+}
+
+/** A producer's timestamp or a committed offset can be too large for a Number. */
+const exactIntegers = (key, value, context) => Number.isInteger(value) && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source) ? BigInt(context.source) : value;
+
+/** Fails with a sentence for the user. */
+export async function api(path, values) {
+  let response, answer;
+  try {
+    response = await fetch(location.origin + address(`/api/v1/${path}`, values), {signal: AbortSignal.timeout(TIMEOUT_MILLIS)});
+    answer = JSON.parse(await response.text(), exactIntegers);
+  } catch {
+    throw new Error('The node is not responding.');
+  }
+  if (!response.ok) throw new Error(`${answer.error[0].toUpperCase()}${answer.error.slice(1)}.`);
+  return answer;
+}
+
+/** Repeats a request while the tab is visible. An answer that arrives after a restart is dropped. */
+export class Poller {
+  /** An interval of 0 fetches once. */
+  constructor(load, show, fail, intervalMillis) {
+    Object.assign(this, {load, show, fail, intervalMillis, round: 0});
+  }
+
+  async restart() {
+    this.stop();
+    const round = this.round;
+    const [show, outcome] = await this.load().then(answer => [this.show, answer], error => [this.fail, error]);
+    if (round !== this.round) return;
+    if (this.intervalMillis > 0 && !isStill) this.schedule();
+    show(outcome);
+  }
+
+  schedule() {
+    this.timer = setTimeout(() => document.hidden ? this.schedule() : this.restart(), this.intervalMillis);
+  }
+
+  stop() {
+    this.round++;
+    clearTimeout(this.timer);
+  }
+}

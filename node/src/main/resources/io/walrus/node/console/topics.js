@@ -1,0 +1,92 @@
+// The lists of topics and cursors, and the page of one topic.
+import {EntryBrowser} from './entries.js';
+import {groupList, kafkaGroupList, partitionLink} from './groups.js';
+import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
+import {badge, column, count, el, empty, facts, failure, fill, link, numeric, problems, retention, tiles, total} from './look.js';
+import {segmentList} from './map.js';
+import {api, params, Poller, topicAddress} from './router.js';
+
+const missing = row => row.missingReplicas > 0 && badge(`${count(row.missingReplicas)} missing`, 'bad');
+
+export const topicList = () => new PagedList({path: 'topics', what: 'topic', none: empty('No topics yet. Create one:', 'walrus topic create events'), columns: [
+  column('Topic', topic => link(topicAddress(topic.name), topic.name)),
+  numeric('Entries', topic => total(topic, 'entries')),
+  numeric('Partitions', topic => count(topic.partitions)),
+  numeric('Segments', topic => count(topic.segmentCount)),
+  numeric('Groups', topic => topic.groups > 0 ? link(topicAddress(topic.name, {tab: 'groups'}), count(topic.groups)) : '0'),
+  numeric('Replicas', topic => [missing(topic), count(topic.replicas)]),
+  column('Retention', topic => retention(topic.retention)),
+]});
+
+export const cursorList = topic => new PagedList({path: 'cursors', values: {topic}, what: 'cursor', none: empty('There are no cursors, because there are no topics yet.'), columns: [
+  column('Cursor', row => row.cursor),
+  column('Topic', row => partitionLink(row)),
+  numeric('Lag', row => row.lag === undefined ? 'unknown' : count(row.lag)),
+  numeric('Next offset', row => row.lag > 0 ? partitionLink(row, count(row.offset), {offset: row.offset}) : count(row.offset)),
+  numeric('End offset', row => count(row.end)),
+]});
+
+const partitionList = topic => new PagedList({path: 'partitions', values: {topic}, what: 'partition', none: empty('This topic has no partitions.'), columns: [
+  column('Partition', row => partitionLink(row)),
+  numeric('Entries', row => total(row, 'entries')),
+  numeric('Start offset', row => count(row.start)),
+  numeric('End offset', row => count(row.end)),
+  numeric('Segments', row => count(row.segmentCount)),
+  column('Leader', row => `node ${row.leader}`),
+  column('Replica nodes', row => [row.replicas.join(', '), missing(row)]),
+]});
+
+function settings() {
+  const element = el('section');
+  return {element, update() {}, stop() {}, onTopic: topic => fill(element, facts([
+    ['Retention', `${retention(topic.retention)} (${topic.hasOwnRetention ? 'set for this topic' : 'the cluster\'s default'})`],
+    ['Replicas', count(topic.replicas)], ['Partitions', count(topic.partitions)], ['Read rule', topic.reads], ['Topic id', topic.id],
+    ...Object.entries(topic.settings)]))};
+}
+
+const TABS = new Map([
+  ['entries', ['Entries', name => new EntryBrowser(name)]],
+  ['groups', ['Groups', groupList]],
+  ['kafka-groups', ['Kafka groups', kafkaGroupList]],
+  ['cursors', ['Cursors', cursorList]],
+  ['partitions', ['Partitions', partitionList]],
+  ['segments', ['Segments', segmentList]],
+  ['settings', ['Settings', settings]],
+]);
+
+export function topicPage(name) {
+  const warnings = el('div', {role: 'status'});
+  const figures = el('ul', {className: 'tiles', id: 'figures'});
+  const tabs = el('nav', {className: 'tabs', 'aria-label': 'Parts of this topic'});
+  const body = el('div');
+  let topic = null;
+  let tab = null;
+  let view = null;
+
+  const poller = new Poller(() => api('cluster/topic', {topic: name}), answer => {
+    topic = answer;
+    fill(warnings, problems(topic));
+    fill(figures, tiles([[total(topic, 'entries'), 'entries'], [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
+      [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [[count(topic.replicas), missing(topic)], topic.replicas === 1 ? 'replica' : 'replicas'], [retention(topic.retention), 'retention']]));
+    if (view) view.onTopic?.(topic); else showTab();
+  }, error => fill(warnings, failure(error, topic !== null)), REFRESH_MILLIS);
+
+  function showTab() {
+    const wanted = TABS.has(params().get('tab')) ? params().get('tab') : 'entries';
+    if (wanted !== tab) {
+      view?.stop();
+      tab = wanted;
+      view = TABS.get(tab)[1](name);
+      body.replaceChildren(view.element);
+      view.onTopic?.(topic);
+      fill(tabs, [...TABS].map(([key, [title]]) => el('a', {href: topicAddress(name, {tab: key === 'entries' ? null : key}), 'aria-current': key === tab ? 'page' : 'false'}, title)));
+    }
+    view.update();
+  }
+
+  return {
+    element: el('div', {}, heading('Topics', '/topics', name), warnings, figures, tabs, body),
+    update() { if (topic) showTab(); else poller.restart(); },
+    stop() { poller.stop(); view?.stop(); },
+  };
+}
