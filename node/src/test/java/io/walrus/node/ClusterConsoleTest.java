@@ -183,14 +183,28 @@ final class ClusterConsoleTest {
     @Test
     @Order(Integer.MAX_VALUE)
     void pageSaysWhichPartCouldNotBeFetched() {
-        cluster.run("REGISTER x-single", "REPLICAS x-single 1", "PUT x-single old", "ROLL x-single", "PUT x-single new", "UNDRAIN", "REGISTER x-steady", "PUT x-steady one");
-cluster.nodes.stopAtOnce(new JsonObject(cluster.ask("STATE x-single")).getInteger("leader_node"));
+        cluster.run(
+                "REGISTER x-single",
+                "REPLICAS x-single 1",
+                "PUT x-single old",
+                "ROLL x-single",
+                "PUT x-single new",
+                "UNDRAIN",
+                "REGISTER x-steady",
+                "PUT x-steady one");
+        cluster.nodes.stopAtOnce(
+                new JsonObject(cluster.ask("STATE x-single")).getInteger("leader_node"));
 
-open("/topics?q=x-");
+        open("/topics?q=x-");
 
-page.awaitText("#view", "This page is incomplete.", "Cannot fetch the end of x-single", "x-single\t≥ 1", "x-steady\t1\t");
-page.pressEnterOn("#list a");
-page.awaitText("#entries-problems", "This page is incomplete.");
+        page.awaitText(
+                "#view",
+                "This page is incomplete.",
+                "Cannot fetch the end of x-single",
+                "x-single\t≥ 1",
+                "x-steady\t1\t");
+        page.pressEnterOn("#list a");
+        page.awaitText("#entries-problems", "This page is incomplete.");
     }
 
     private static void open(String path) {

@@ -1,7 +1,6 @@
 package io.walrus.node.observe;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
 import io.walrus.node.group.GroupReport;
 import java.util.EnumMap;
 import java.util.List;
@@ -31,30 +30,23 @@ final class GroupGauges {
                             MetricName.GROUP_OLDEST_AGE,
                             group -> group.oldestMillis() / MILLIS_PER_SECOND));
 
-    private final Map<MetricName, MultiGauge> gauges = new EnumMap<>(MetricName.class);
+    private final Map<MetricName, GaugeRows> gauges = new EnumMap<>(MetricName.class);
 
     GroupGauges(MeterRegistry registry) {
-        VALUES.keySet()
-                .forEach(
-                        name ->
-                                gauges.put(
-                                        name,
-                                        MultiGauge.builder(name.id)
-                                                .description(name.help)
-                                                .baseUnit(name.unit.isEmpty() ? null : name.unit)
-                                                .register(registry)));
+        VALUES.keySet().forEach(name -> gauges.put(name, new GaugeRows(registry, name)));
     }
 
     void show(List<GroupReport> groups) {
         gauges.forEach(
                 (name, gauge) ->
-                        gauge.register(
-                                groups.stream().map(group -> row(group, VALUES.get(name))).toList(),
-                                true));
+                        gauge.show(
+                                groups.stream()
+                                        .map(group -> row(group, VALUES.get(name)))
+                                        .toList()));
     }
 
-    private static MultiGauge.Row<?> row(GroupReport group, ToDoubleFunction<GroupReport> value) {
-        return MultiGauge.Row.of(
+    private static GaugeRows.Row row(GroupReport group, ToDoubleFunction<GroupReport> value) {
+        return new GaugeRows.Row(
                 NodeMetrics.labelsOf(group.topic()).and("group", group.group()),
                 value.applyAsDouble(group));
     }

@@ -92,9 +92,7 @@ public final class BrowserPage implements AutoCloseable {
     /** Waits for the first element that matches a CSS selector, and gives it the focus. */
     public void focus(String selector) {
         awaitTrue(
-                "(found => (found?.focus(), found?.matches(':focus')))("
-                        + element(selector)
-                        + ")");
+                "(found => (found?.focus(), found?.matches(':focus')))(" + element(selector) + ")");
     }
 
     public void pressEnterOn(String selector) {
