@@ -4,6 +4,7 @@ import io.vertx.core.Deployable;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.access.AccessGate;
@@ -44,6 +45,11 @@ final class NodeConsole {
     interface Deployer {
         Future<String> deploy(Deployable verticle, ThreadingModel model);
     }
+
+    private static final Reply NOT_SERVING =
+            new Reply.Err(
+                    ErrorCode.NO_LEADER,
+                    "the node is starting or stopping and is not serving requests");
 
     private final NodeOptions options;
     private final NodeWiring wiring;
@@ -200,6 +206,14 @@ final class NodeConsole {
         public void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
             route(command, isWanted, answer);
         }
+
+        @Override
+        public void askMetrics(NodeMetadata node, Consumer<Reply> answer) {
+            wiring.peers()
+                    .ifPresentOrElse(
+                            peers -> peers.metrics(node).onSuccess(answer::accept),
+                            () -> answer.accept(NOT_SERVING));
+        }
     }
 
     private List<CommittedOffset> committedOffsets() {
@@ -213,12 +227,7 @@ final class NodeConsole {
                 .map(DataPlane::router)
                 .ifPresentOrElse(
                         router -> router.ask(command, false, isWanted, answer),
-                        () ->
-                                answer.accept(
-                                        new Reply.Err(
-                                                ErrorCode.NO_LEADER,
-                                                "the node is starting or stopping and is not"
-                                                        + " serving requests")));
+                        () -> answer.accept(NOT_SERVING));
     }
 
     /** The port that is listened on; -1 if none. */

@@ -60,6 +60,15 @@ final class ClusterApiTest {
     }
 
     @Test
+    void everyMemberReportsItsDiskAndItsRebalancing() {
+        await().untilAsserted(
+                        () ->
+                                assertThat(rows("nodes", "id", "freeBytes", "pendingBytes"))
+                                        .hasSize(3)
+                                        .allMatch(row -> row.matches("[123] \\d+ 0")));
+    }
+
+    @Test
     void groupsAreSummedOverTheirCoordinators() {
         assertThat(cluster.get("/api/v1/groups").body()).isEqualTo("[]");
         assertThat(rows("groups", "topic", "group", "waiting", "taken", "deadLetters"))

@@ -1,6 +1,7 @@
 package io.walrus.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.browser.BrowserPage;
@@ -80,6 +81,24 @@ final class ClusterConsoleTest {
 
         page.awaitText("#range", "1 match in");
         assertThat(page.text("document.getElementById('search').value")).isEqualTo("samp");
+    }
+
+    @Test
+    void overviewShowsTheRoleZoneAndDiskOfEachNode() {
+        open("/");
+
+        page.awaitText(
+                "#nodes",
+                "Node 1",
+                "draining",
+                "voter",
+                "east",
+                "Node 3",
+                "up",
+                "voter",
+                "west",
+                "iB");
+        page.awaitText("#placement", "only 2 zones");
     }
 
     @Test
@@ -183,6 +202,10 @@ final class ClusterConsoleTest {
     @Test
     @Order(Integer.MAX_VALUE)
     void pageSaysWhichPartCouldNotBeFetched() {
+        cluster.run("REGISTER lost", "REPLICAS lost 1", "PUT lost first");
+        for (int i = 0; i < 4; i++) {
+            cluster.run("ROLL lost", "PUT lost later");
+        }
         cluster.run(
                 "REGISTER x-single",
                 "REPLICAS x-single 1",
@@ -192,8 +215,8 @@ final class ClusterConsoleTest {
                 "UNDRAIN",
                 "REGISTER x-steady",
                 "PUT x-steady one");
-        cluster.nodes.stopAtOnce(
-                new JsonObject(cluster.ask("STATE x-single")).getInteger("leader_node"));
+        int stopped = new JsonObject(cluster.ask("STATE x-single")).getInteger("leader_node");
+        cluster.nodes.stopAtOnce(stopped);
 
         open("/topics?q=x-");
 
@@ -205,6 +228,10 @@ final class ClusterConsoleTest {
                 "x-steady\t1\t");
         page.pressEnterOn("#list a");
         page.awaitText("#entries-problems", "This page is incomplete.");
+
+        await().until(() -> cluster.ask("REMOVE " + stopped + " force").equals("OK"));
+        open("/topics/lost?tail=1");
+        page.awaitText("#view", "Skipped segment", "later", "first");
     }
 
     private static void open(String path) {

@@ -38,7 +38,9 @@ final class ConsoleCluster implements AutoCloseable {
                 ThreeNodes.start(
                         dir,
                         draft -> {
-                            draft.httpPort = created.incrementAndGet() == 1 ? 0 : -1;
+                            int id = created.incrementAndGet();
+                            draft.httpPort = id == 1 ? 0 : -1;
+                            draft.zone = id == 1 ? "east" : "west";
                             draft.kafkaPort = 0;
                             draft.rebalanceRate = 0;
                         });

@@ -32,7 +32,7 @@ final class ClusterApi {
     private static final int REQUESTS_MAX = 32;
 
     private static final String PATHS =
-            "overview, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
+            "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
                     + " kafka-group and entries";
 
     /** Ends a request with an HTTP status and a message for the user. */
@@ -111,6 +111,7 @@ final class ClusterApi {
                 case "overview" ->
                         CompletableFuture.completedStage(
                                 reports.overview(number("after", 0).orElse(0L)));
+                case "nodes" -> reports.nodes(query);
                 case "topics" -> reports.topicPages(query).topics(listing());
                 case "topic" -> reports.topicPages(query).topic(topic());
                 case "partitions" -> reports.topicPages(query).partitions(topic(), listing());

@@ -154,7 +154,7 @@ final class EntryScan {
                 (int)
                         Math.max(
                                 READ_BYTES_MIN,
-                                Math.min(READ_BYTES_MAX, 2 * chunkEntries * entryBytes));
+                                Math.min(READ_BYTES_MAX, 2L * chunkEntries * entryBytes));
     }
 
     private void examine(Buffer entry, long offsetInSegment) {

@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.ConcurrencyLimit;
 import io.walrus.protocol.Command;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,13 +30,17 @@ import java.util.function.Function;
  */
 public final class ClusterQuery {
 
-    /** Sends a request to whichever node can answer it. */
-    @FunctionalInterface
+    /** Reaches the other nodes. Each request is answered once, on any thread. */
     public interface Router {
         /**
+         * Sends a request to whichever node can answer it.
+         *
          * @param isWanted false once nobody waits for the reply
          */
         void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer);
+
+        /** Sends METRICS to one member. */
+        void askMetrics(NodeMetadata node, Consumer<Reply> answer);
     }
 
     /** Creates queries that share a limit on the requests in flight. */
@@ -51,6 +57,8 @@ public final class ClusterQuery {
         }
 
         /**
+         * Starts the deadline of a new query.
+         *
          * @param worker runs the work that is too long for an event loop
          */
         public ClusterQuery start(Executor worker) {
@@ -66,7 +74,8 @@ public final class ClusterQuery {
     private final Factory factory;
     private final Executor worker;
 
-    private final Set<CompletableFuture<Reply>> pending = ConcurrentHashMap.newKeySet();
+    private final Map<Long, CompletableFuture<Reply>> pending = new ConcurrentHashMap<>();
+    private final AtomicLong sent = new AtomicLong();
 
     /** Guarded by this query's lock, as is {@link #problemCount}. */
     private final Set<String> problems = new TreeSet<>();
@@ -92,23 +101,33 @@ public final class ClusterQuery {
      * @param led the partition whose leader is expected to answer
      */
     public CompletionStage<Reply> ask(TopicMetadata led, Command.OnTopic command) {
+        return send(
+                led.lastSegment().leaderNode(),
+                reply -> factory.router.ask(command, () -> !reply.isDone(), reply::complete));
+    }
+
+    /** Like {@link #ask}, for the METRICS of one member. */
+    CompletionStage<Reply> metrics(NodeMetadata node) {
+        return send(node.id(), reply -> factory.router.askMetrics(node, reply::complete));
+    }
+
+    private CompletionStage<Reply> send(int nodeId, Consumer<CompletableFuture<Reply>> request) {
         var reply = new CompletableFuture<Reply>();
-        pending.add(reply);
+        long number = sent.incrementAndGet();
+        pending.put(number, reply);
         if (deadline.getNow(false)) {
             expire();
         }
         factory.limits
-                .computeIfAbsent(
-                        led.lastSegment().leaderNode(),
-                        node -> new ConcurrencyLimit(IN_FLIGHT_PER_NODE_MAX))
+                .computeIfAbsent(nodeId, node -> new ConcurrencyLimit(IN_FLIGHT_PER_NODE_MAX))
                 .run(
                         () -> {
                             if (!reply.isDone()) {
-                                factory.router.ask(command, () -> !reply.isDone(), reply::complete);
+                                request.accept(reply);
                             }
                             return reply;
                         });
-        return reply.whenComplete((answered, never) -> pending.remove(reply));
+        return reply.whenComplete((answered, never) -> pending.remove(number));
     }
 
     /**
@@ -116,14 +135,14 @@ public final class ClusterQuery {
      *
      * @param what completes the sentence "Cannot fetch …"
      */
-    public CompletionStage<Optional<JsonObject>> json(
+    CompletionStage<Optional<JsonObject>> json(
             TopicMetadata led, Command.OnTopic command, String what) {
         return expect(Reply.Json.class, led, command, what)
                 .thenApply(reply -> reply.map(json -> new JsonObject(json.text())));
     }
 
     /** Like {@link #json}, for any type of reply. */
-    public <R extends Reply> CompletionStage<Optional<R>> expect(
+    <R extends Reply> CompletionStage<Optional<R>> expect(
             Class<R> type, TopicMetadata led, Command.OnTopic command, String what) {
         return ask(led, command)
                 .thenApply(
@@ -191,7 +210,7 @@ public final class ClusterQuery {
                 new Reply.Err(
                         ErrorCode.TIMED_OUT,
                         "no reply within %,d ms".formatted(factory.waitMillis));
-        List.copyOf(pending).forEach(reply -> reply.complete(late));
+        List.copyOf(pending.values()).forEach(reply -> reply.complete(late));
     }
 
     /** Starts a step for each item at once, and completes with the results in the same order. */

@@ -6,14 +6,15 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.protocol.GroupCommand;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ public final class GroupPages {
                             "deadLetters", "dead_letters",
                             "missed", "missed"));
 
-    private record Group(TopicMetadata topic, String name) {}
+    private record Group(String topic, String name) {}
 
     private final ClusterMetadata view;
     private final ClusterQuery query;
@@ -49,24 +50,39 @@ public final class GroupPages {
     /** Lists the groups of one topic, or of all, with their counts summed over the partitions. */
     public CompletionStage<ObjectNode> groups(@Nullable TopicMetadata only, Listing listing) {
         List<Group> all =
-                (only == null ? ClientTopics.of(view) : Stream.of(only))
-                        .flatMap(topic -> namesIn(topic).map(name -> new Group(topic, name)))
-                        .toList();
+                groupsIn(
+                        only == null
+                                ? ClientTopics.partitions(view)
+                                : view.partitionsOf(only.name()).stream());
         return listing.fetch(
-                query, all, group -> group.topic().name() + " " + group.name(), this::summary);
+                query, all, group -> group.topic() + " " + group.name(), this::summary);
     }
 
-    private Stream<String> namesIn(TopicMetadata topic) {
-        return view.partitionsOf(topic.name()).stream()
-                .flatMap(partition -> Groups.namesIn(view, partition.id()))
+    /** Makes one pass over the partitions, of which most usually have no group. */
+    private List<Group> groupsIn(Stream<TopicMetadata> partitions) {
+        Map<Long, List<GroupTopic>> byId =
+                view
+                        .topics()
+                        .subMap(GroupTopic.PREFIX, GroupTopic.PREFIX + Character.MAX_VALUE)
+                        .keySet()
+                        .stream()
+                        .flatMap(name -> GroupTopic.of(name).stream())
+                        .collect(Collectors.groupingBy(GroupTopic::topicId));
+        return partitions
+                .filter(partition -> byId.containsKey(partition.id()))
+                .flatMap(
+                        partition ->
+                                byId.getOrDefault(partition.id(), List.of()).stream()
+                                        .map(own -> new Group(partition.topicName(), own.group())))
                 .distinct()
-                .sorted();
+                .sorted(Comparator.comparing(Group::topic).thenComparing(Group::name))
+                .toList();
     }
 
     /** Describes a group and lists its partitions; empty if the topic has no such group. */
     public Optional<CompletionStage<ObjectNode>> group(
             TopicMetadata topic, String name, Listing listing) {
-        var group = new Group(topic, name);
+        var group = new Group(topic.name(), name);
         List<TopicMetadata> partitions = partitionsOf(group);
         if (partitions.isEmpty()) {
             return Optional.empty();
@@ -83,7 +99,7 @@ public final class GroupPages {
     }
 
     private List<TopicMetadata> partitionsOf(Group group) {
-        return view.partitionsOf(group.topic().name()).stream()
+        return view.partitionsOf(group.topic()).stream()
                 .filter(
                         partition ->
                                 stateTopic(partition, group.name()).isPresent()
@@ -99,7 +115,7 @@ public final class GroupPages {
     private CompletionStage<ObjectNode> summary(Group group, int max) {
         List<TopicMetadata> partitions = partitionsOf(group);
         ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("topic", group.topic().name()).put("group", group.name());
+        row.put("topic", group.topic()).put("group", group.name());
         row.put("partitions", partitions.size());
         return query.each(
                         Listing.first(max, partitions, "group " + group.name(), query),

@@ -228,6 +228,11 @@ public final class HttpReports {
         return report;
     }
 
+    /** Returns each member's disk usage and progress in rebalancing. */
+    public CompletionStage<ObjectNode> nodes(ClusterQuery query) {
+        return NodePages.nodes(status, query);
+    }
+
     /** Returns the cluster's topics, partitions and cursors, for one request. */
     public TopicPages topicPages(ClusterQuery query) {
         return new TopicPages(status, query);

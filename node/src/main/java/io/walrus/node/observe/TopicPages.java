@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,7 +134,11 @@ public final class TopicPages {
         List<TopicMetadata> partitions =
                 only == null
                         ? ClientTopics.of(view)
-                                .flatMap(topic -> view.partitionsOf(topic.name()).stream())
+                                .flatMap(
+                                        topic ->
+                                                topic.partitions() == 1
+                                                        ? Stream.of(topic)
+                                                        : view.partitionsOf(topic.name()).stream())
                                 .toList()
                         : view.partitionsOf(only.name());
         var all = new ArrayList<Cursor>();

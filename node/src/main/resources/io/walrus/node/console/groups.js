@@ -20,11 +20,11 @@ const COUNTS = [
   numeric('Oldest', row => age(row.oldestMillis)),
 ];
 
-export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group',
+export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group', hint: 'Search groups and topics',
   none: empty('No groups yet. Create one:', `walrus group create ${topic ?? 'TOPIC'} NAME`),
   columns: [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS]});
 
-export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription',
+export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription', hint: 'Search groups and topics',
   none: empty(`No Kafka consumer group has committed an offset${topic ? ' in this topic' : ''}.`),
   columns: [column('Group', row => link(address('/kafka-group', {group: row.group}), row.group || '(no name)')), topicColumn,
     numeric('Lag', row => total(row, 'lag')), numeric('Partitions', row => count(row.partitions)), coordinator]});

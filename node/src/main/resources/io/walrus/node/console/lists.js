@@ -15,10 +15,10 @@ export class PagedList {
    * path and values: the request under /api/v1/cluster/. what: the noun for a row. none: shown if there are no rows.
    * columns, or draw(body, answer): how the rows look. load: adds to an answer. onAnswer: sees each answer.
    */
-  constructor({path, values = {}, what, none, columns, isSearchable = true, load = answer => answer, onAnswer = () => {},
+  constructor({path, values = {}, what, none, columns, isSearchable = true, hint = `Search ${what}s`, load = answer => answer, onAnswer = () => {},
     draw = (body, answer) => fill(body, table(columns, answer.rows))}) {
     Object.assign(this, {what, none, draw, onAnswer});
-    this.search = el('input', {id: 'search', type: 'search', maxLength: 256, placeholder: `Search ${what}s`, 'aria-label': `Search ${what}s`, autocomplete: 'off', spellcheck: false});
+    this.search = el('input', {id: 'search', type: 'search', maxLength: 256, placeholder: hint, 'aria-label': hint, autocomplete: 'off', spellcheck: false});
     this.search.addEventListener('input', () => this.typed());
     this.problems = el('div', {role: 'status'});
     this.range = el('span', {id: 'range', role: 'status'});

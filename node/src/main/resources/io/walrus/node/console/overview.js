@@ -1,6 +1,7 @@
 // The status line of every page, and the overview of the cluster and of this node.
 import {Charts} from './charts.js';
-import {badge, byId, bytes, clock, column, count, dayAndClock, el, empty, facts, fill, micros, numeric, plural, table, tiles} from './look.js';
+import {REFRESH_MILLIS} from './lists.js';
+import {badge, byId, bytes, clock, column, count, dayAndClock, el, empty, facts, fill, micros, numeric, plural, problems, table, tiles, warning} from './look.js';
 import {api, Poller} from './router.js';
 
 const EVENTS_KEPT = 1000;
@@ -38,11 +39,15 @@ function say(mood, sentence) {
   fill(byId('sentence'), sentence);
 }
 
+/** The other nodes are asked only while the overview is open. The status line reports a failure. */
+let members = {rows: [], warnings: []};
+const memberPoller = new Poller(() => api('cluster/nodes'), answer => { members = answer; draw(); }, () => {}, REFRESH_MILLIS);
+
 /** The overview is part of index.html, so that its charts survive a visit to another page. */
 export const overview = {
   element: el('div'),
-  update() { byId('overview').hidden = false; draw(); },
-  stop() { byId('overview').hidden = true; },
+  update() { byId('overview').hidden = false; memberPoller.restart(); draw(); },
+  stop() { byId('overview').hidden = true; memberPoller.stop(); },
 };
 
 function draw() {
@@ -74,6 +79,9 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
   ]));
   byId('replicas').dataset.state = replicas.complete ? 'good' : 'bad';
   fill(byId('replicas'), replicas.sentence);
+  fill(byId('placement'), problems(members), members.warnings.length > 0 && warning(el('b', {}, 'Placement warnings'), el('ul', {}, members.warnings.map(text => el('li', {}, text)))),
+    members.rows.map(rebalancing));
+  const own = one => members.rows.find(row => row.id === one.id) ?? {};
   const condition = one => !leader ? badge('unknown') : one.draining ? badge('draining') : one.live ? badge('up', 'good') : badge('down', 'bad');
   fill(byId('nodes'), cluster.nodes.length === 0 ? empty('This node is not a member of a cluster yet.') : table([
     column('Node', one => `Node ${one.id}${one.id === node.id ? ' (this node)' : ''}`),
@@ -82,8 +90,17 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     column('Zone', one => one.zone || '–'),
     {...column('Client address', one => one.clientAddress), className: 'text double'},
     numeric('Partitions led', one => count(one.segmentsLed)),
+    numeric('Stored', one => bytes(own(one).storedBytes)),
+    numeric('Disk free', one => bytes(own(one).freeBytes)),
     ...(cluster.nodes.some(one => one.replicatedIndex !== undefined) ? [numeric('Raft index', one => count(one.replicatedIndex))] : []),
   ], cluster.nodes));
+}
+
+function rebalancing({id, pendingBytes, pendingLeaders, movedBytes, waitingFor}) {
+  const left = [pendingBytes > 0 && `about ${bytes(pendingBytes)} to receive`, pendingLeaders > 0 && `${plural(pendingLeaders, 'partition')} to hand over`].filter(Boolean);
+  if (left.length === 0 && !waitingFor) return null;
+  return el('p', {className: 'note'}, left.length > 0 && `Node ${id} is rebalancing, with ${left.join(' and ')}. `,
+    movedBytes > 0 && `It has received ${bytes(movedBytes)} since it started. `, waitingFor && `Rebalancing on node ${id} is waiting for ${waitingFor}.`);
 }
 
 function drawNode(node, beat, raft) {

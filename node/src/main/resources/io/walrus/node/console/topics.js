@@ -18,7 +18,7 @@ export const topicList = () => new PagedList({path: 'topics', what: 'topic', non
   column('Retention', topic => retention(topic.retention)),
 ]});
 
-export const cursorList = topic => new PagedList({path: 'cursors', values: {topic}, what: 'cursor', none: empty('There are no cursors, because there are no topics yet.'), columns: [
+export const cursorList = topic => new PagedList({path: 'cursors', values: {topic}, what: 'cursor', hint: 'Search cursors and topics', none: empty('There are no cursors, because there are no topics yet.'), columns: [
   column('Cursor', row => row.cursor),
   column('Topic', row => partitionLink(row)),
   numeric('Lag', row => row.lag === undefined ? 'unknown' : count(row.lag)),
