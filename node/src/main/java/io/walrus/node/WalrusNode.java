@@ -4,13 +4,17 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,11 +42,19 @@ public final class WalrusNode {
         STOPPED
     }
 
+    /** Something that reports on a running node, and ends when the node stops. */
+    interface Attachment {
+        CompletionStage<Void> close();
+    }
+
     private final NodeWiring wiring;
     private final NodeOptions options;
     private final AtomicReference<Life> life = new AtomicReference<>(Life.NEW);
 
     private final Promise<Void> stopped = Promise.promise();
+
+    /** Guarded by its own lock, under which nothing is added once the node is stopping. */
+    private final List<Attachment> attachments = new ArrayList<>();
 
     /**
      * @param isAddressNew whether no member can ever have had this node's address
@@ -133,13 +145,37 @@ public final class WalrusNode {
             stopped.complete();
         } else if (before == Life.STARTED) {
             try {
-                return stopping.get().andThen(ended -> stopped.complete());
+                Future<?> detached = closeAttachments();
+                return stopping.get()
+                        .eventually(() -> detached)
+                        .andThen(ended -> stopped.complete());
             } catch (RuntimeException | Error failure) {
                 stopped.tryComplete();
                 throw failure;
             }
         }
         return stopped.future();
+    }
+
+    /** Creates an attachment, which is closed when the node stops. */
+    void attach(Function<NodeConsole, Attachment> create) {
+        synchronized (attachments) {
+            if (life.get() != Life.STARTED || wiring.dataPlane().isEmpty()) {
+                throw notRunning("bindTo()");
+            }
+            attachments.add(create.apply(wiring.console()));
+        }
+    }
+
+    private Future<?> closeAttachments() {
+        synchronized (attachments) {
+            List<Future<Void>> closed =
+                    attachments.stream()
+                            .map(one -> Future.fromCompletionStage(one.close()))
+                            .toList();
+            attachments.clear();
+            return Future.join(closed);
+        }
     }
 
     /** Any work may have been left half done, so the node does not even hand over its topics. */
@@ -186,13 +222,26 @@ public final class WalrusNode {
      * @throws IllegalStateException if {@link #start} has not completed, or the node has stopped
      */
     public WalrusClient client() {
+        return client(new WalrusClientOptions());
+    }
+
+    /**
+     * Returns an in-process client like {@link #client()}, with the tracing policy and the metrics
+     * of the given options. The other options apply only to TCP, and are ignored.
+     */
+    public WalrusClient client(WalrusClientOptions clientOptions) {
+        var own = new WalrusClientOptions(clientOptions).setFrameBytesMax(options.frameBytesMax());
         LocalTransport local = life.get() == Life.STARTED ? wiring.localTransport() : null;
         if (local == null) {
-            throw new IllegalStateException(
-                    "node %d is not running; call client() after start() has completed and before stop()"
-                            .formatted(options.nodeId()));
+            throw notRunning("client()");
         }
-        return WalrusClient.over(wiring.vertx(), local);
+        return WalrusClient.over(wiring.vertx(), local, own);
+    }
+
+    private IllegalStateException notRunning(String method) {
+        return new IllegalStateException(
+                "node %d is not running; call %s after start() has completed and before stop()"
+                        .formatted(options.nodeId(), method));
     }
 
     /**

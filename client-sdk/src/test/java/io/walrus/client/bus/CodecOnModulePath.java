@@ -2,8 +2,13 @@ package io.walrus.client.bus;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.MessageConsumer;
+import io.walrus.client.CommandTransport;
+import io.walrus.client.WalrusClient;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 
 /** Runs in a process of its own, in which the client is a module. */
 final class CodecOnModulePath {
@@ -21,6 +26,13 @@ final class CodecOnModulePath {
         }
         bodies.register(Order.class, new Order.Codec());
         System.out.println("written: " + bodies.encode(new Order(2), null).codec());
+        System.out.println(
+                "has Micrometer: " + ModuleLayer.boot().findModule("micrometer.core").isPresent());
+        WalrusClient.over(vertx, new AcceptingTransport())
+                .put("orders", Buffer.buffer("eggs"))
+                .await();
+        System.out.println("appended");
+
         MessageConsumer<Object> consumer =
                 vertx.eventBus().consumer("orders").pause().handler(message -> {});
         Future<Void> handled =
@@ -32,5 +44,17 @@ final class CodecOnModulePath {
                     System.out.println("handled: " + result.succeeded());
                     vertx.close();
                 });
+    }
+
+    private static final class AcceptingTransport implements CommandTransport {
+        @Override
+        public Future<Reply> send(Command command) {
+            return Future.succeededFuture(new Reply.Ok());
+        }
+
+        @Override
+        public Future<Void> close() {
+            return Future.succeededFuture();
+        }
     }
 }

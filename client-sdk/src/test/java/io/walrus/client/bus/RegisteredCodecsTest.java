@@ -55,7 +55,8 @@ class RegisteredCodecsTest {
     }
 
     @Test
-    void busWorksWithoutReflectionOnTheModulePath() throws IOException, InterruptedException {
+    void clientWorksWithoutReflectionOrMicrometerOnTheModulePath()
+            throws IOException, InterruptedException {
         List<String> parts =
                 Arrays.asList(System.getProperty("java.class.path").split(File.pathSeparator));
         String modules =
@@ -85,6 +86,7 @@ class RegisteredCodecsTest {
                 .contains("refused: the codecs registered with the event bus cannot be read")
                 .contains("DurableEventBus.registerCodec")
                 .contains("written: order")
+                .contains("has Micrometer: false", "appended")
                 .contains("handled while paused: false", "handled: true");
     }
 
