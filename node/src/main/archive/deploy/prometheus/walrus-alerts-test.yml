@@ -50,6 +50,8 @@ tests:
     input_series:
       - {series: 'walrus_nodes_live{node="1"}', values: 3+0x90}
       - {series: 'walrus_nodes_live{node="2"}', values: 2+0x90}
+      - {series: 'walrus_nodes{node="1"}', values: 3+0x90}
+      - {series: 'walrus_nodes{node="2"}', values: 3+0x90}
     alert_rule_test:
       - alertname: WalrusNodeDown
         eval_time: 80m
@@ -123,6 +125,28 @@ tests:
           - exp_labels: {severity: critical, node: "2"}
             exp_annotations:
               summary: "Node 2 will soon refuse appends with STORAGE_FULL. Set a retention limit or add a node."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_disk_nearly_full{node="1"}', values: 0+0x90}
+      - {series: 'walrus_disk_nearly_full{node="2"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusDiskNearlyFull
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Node 2 has a nearly full disk, so new segments avoid it. Set a retention limit or add a node."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_segments_misplaced{node="1"}', values: 0+0x40 4+0x50}
+      - {series: 'walrus_segments_misplaced{node="2"}', values: 4+0x90}
+    alert_rule_test:
+      - alertname: WalrusSegmentsMisplaced
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Some segments have several replicas in one zone. 'walrus cluster health' has the details."
   - interval: 1m
     input_series:
       - {series: 'walrus_sync_seconds_sum{node="1"}', values: 0+1x90}

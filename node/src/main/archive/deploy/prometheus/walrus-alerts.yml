@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} sees no majority. Topics cannot be created or rolled over."
       - alert: WalrusNodeDown
-        expr: walrus_nodes_live < 3   # the size of your cluster
+        expr: walrus_nodes_live < walrus_nodes
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -64,6 +64,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} will soon refuse appends with STORAGE_FULL. Set a retention limit or add a node."
+      - alert: WalrusDiskNearlyFull
+        expr: walrus_disk_nearly_full == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} has a nearly full disk, so new segments avoid it. Set a retention limit or add a node."
+      - alert: WalrusSegmentsMisplaced
+        expr: walrus_segments_misplaced > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Some segments have several replicas in one zone. 'walrus cluster health' has the details."
       - alert: WalrusSlowDisk
         expr: rate(walrus_sync_seconds_sum[5m]) / rate(walrus_sync_seconds_count[5m]) > 0.05
         for: 10m

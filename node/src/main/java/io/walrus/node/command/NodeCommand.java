@@ -233,6 +233,7 @@ class NodeCommand implements Callable<Integer> {
         }
         ExposedPort.warning(options).ifPresent(line -> err.println("walrus node: " + line));
         ExposedPort.kafkaWarning(options).ifPresent(line -> err.println("walrus node: " + line));
+        ExposedPort.raftWarning(options).ifPresent(line -> err.println("walrus node: " + line));
         return serve(creating.join(), options, warmUpMax, pollMax, startedNanos);
     }
 
