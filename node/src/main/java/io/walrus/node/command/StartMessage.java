@@ -17,7 +17,11 @@ public final class StartMessage {
     public static String of(WalrusNode node, Duration took) {
         NodeOptions options = node.options();
         RaftStatus raft = node.raftStatus();
-        int members = raft.voters().size() + raft.learners().size();
+        // The leader reports on every registered node, even one that is between two roles.
+        int members =
+                Math.max(
+                        raft.replicatedIndex().size(),
+                        raft.voters().size() + raft.learners().size());
         return """
         walrus %s: node %d is ready after %.1f s (%s)
           clients  %s

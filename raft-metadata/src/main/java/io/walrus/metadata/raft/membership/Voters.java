@@ -174,7 +174,7 @@ public final class Voters {
         nudgeUntil(added);
         return added.thenComposeAsync(
                 status ->
-                        status.isOk() || raftNode.voters().contains(name)
+                        status.isOk() || raftNode.configured().contains(name)
                                 ? added
                                 : raftNode.addLearner(name).thenApply(restored -> status),
                 executor);
