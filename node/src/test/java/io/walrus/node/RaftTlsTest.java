@@ -155,10 +155,12 @@ final class RaftTlsTest {
         start(2, "optional", "other");
         awaitWarning("is not encrypted, because the TLS handshake failed");
         awaitEncryption(1, Map.of(2, false));
+        awaitColumn("no");
 
         replace("other", "node");
 
         awaitEncryption(1, Map.of(2, true));
+        awaitColumn("yes");
     }
 
     @Test
@@ -276,6 +278,27 @@ final class RaftTlsTest {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> node.raftStatus().encrypted(), expected::equals);
+    }
+
+    /** Waits until node 1 shows this value for node 2 in {@code walrus cluster nodes}. */
+    private void awaitColumn(String expected) {
+        String address = "127.0.0.1:" + clientPorts.get(1);
+        String line = "cluster nodes --tls-ca " + pem.crt("node");
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(
+                        () -> {
+                            List<String> rows =
+                                    CliResult.of(address, line, "")
+                                            .out()
+                                            .lines()
+                                            .map(String::strip)
+                                            .toList();
+                            assertThat(rows).hasSize(3);
+                            assertThat(rows.get(0)).endsWith("RAFT TLS");
+                            assertThat(rows.get(1)).endsWith(" -");
+                            assertThat(rows.get(2)).endsWith(" " + expected);
+                        });
     }
 
     private void awaitWarning(String text) {

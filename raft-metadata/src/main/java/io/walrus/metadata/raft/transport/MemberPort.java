@@ -283,7 +283,18 @@ public final class MemberPort {
         sessions.add(session);
         socket.closeHandler(gone -> sessions.remove(session));
         session.start();
-        timer.schedule(() -> dismissIfSilent(session), HELLO_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        timer.schedule(() -> helloTimedOut(session), HELLO_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void helloTimedOut(PortSession session) {
+        if (session.hasStartedTls()) {
+            timer.schedule(
+                    () -> dismissIfSilent(session),
+                    PortSecurity.TLS_HANDSHAKE_MILLIS,
+                    TimeUnit.MILLISECONDS);
+        } else {
+            dismissIfSilent(session);
+        }
     }
 
     private static void dismissIfSilent(PortSession session) {

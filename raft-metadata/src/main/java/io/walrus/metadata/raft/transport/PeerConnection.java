@@ -108,7 +108,7 @@ public final class PeerConnection {
         private String challenged = "";
         private NetSocket socket;
         private boolean greeted;
-        private boolean hasAskedForTls;
+        private volatile boolean hasAskedForTls;
 
         /** True from the start of the TLS handshake until the first encrypted frame. */
         private boolean isUpgrading;
@@ -257,16 +257,28 @@ public final class PeerConnection {
                         broken(opening, done.cause().getMessage());
                     }
                 });
-        timer.schedule(() -> openingTimedOut(opening), connectTimeoutMillis, TimeUnit.MILLISECONDS);
+        timer.schedule(() -> connectTimedOut(opening), connectTimeoutMillis, TimeUnit.MILLISECONDS);
     }
 
-    private void openingTimedOut(Attempt opening) {
+    private void connectTimedOut(Attempt opening) {
+        if (opening.hasAskedForTls) {
+            long extraMillis = PortSecurity.TLS_HANDSHAKE_MILLIS;
+            timer.schedule(
+                    () -> openingTimedOut(opening, connectTimeoutMillis + extraMillis),
+                    extraMillis,
+                    TimeUnit.MILLISECONDS);
+        } else {
+            openingTimedOut(opening, connectTimeoutMillis);
+        }
+    }
+
+    private void openingTimedOut(Attempt opening, long afterMillis) {
         boolean late;
         synchronized (lock) {
             late = attempt == opening && state == State.OPENING;
         }
         if (late) {
-            broken(opening, "no handshake within " + connectTimeoutMillis + " ms");
+            broken(opening, "no handshake within " + afterMillis + " ms");
         }
     }
 

@@ -25,6 +25,12 @@ public record PortSecurity(String secret, Optional<Tls> tls) {
     /** Earlier releases take this for a part of the random challenge. */
     static final String TLS_OFFER = ";tls";
 
+    /**
+     * The extra time for a connection whose TLS handshake has begun. On a busy machine, a handshake
+     * can take seconds, and starting it again would only add to the load.
+     */
+    static final long TLS_HANDSHAKE_MILLIS = 10_000;
+
     /** The suppliers return the current certificates, and a new instance after each reload. */
     public record Tls(
             Supplier<ServerSSLOptions> server,

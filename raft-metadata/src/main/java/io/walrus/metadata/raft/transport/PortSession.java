@@ -33,7 +33,7 @@ final class PortSession {
     private final MetadataCodec codec = new MetadataCodec();
     private final PortFrame.Parser parser = new PortFrame.Parser();
     private volatile Hello caller;
-    private boolean hasStartedTls;
+    private volatile boolean hasStartedTls;
 
     PortSession(
             NetSocket socket,
@@ -75,6 +75,10 @@ final class PortSession {
 
     String remote() {
         return String.valueOf(socket.remoteAddress());
+    }
+
+    boolean hasStartedTls() {
+        return hasStartedTls;
     }
 
     /** Whether the other side has said hello by now. */
