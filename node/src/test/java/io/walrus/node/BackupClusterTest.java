@@ -80,8 +80,14 @@ class BackupClusterTest {
         try (var three = withKafka("c", 3)) {
             three.cli("restore " + dir.resolve("second")).succeeded();
             assertThat(observe(three)).containsExactlyEntriesOf(expected);
-            assertThat(state(three, "orders").getJsonObject("replicas").getJsonArray("3"))
-                    .hasSize(3);
+            await().atMost(Duration.ofSeconds(90))
+                    .until(
+                            () ->
+                                    state(three, "orders")
+                                                    .getJsonObject("replicas")
+                                                    .getJsonArray("3")
+                                                    .size()
+                                            == 3);
             assertThat(state(three, "jobs").getJsonObject("replicas").getJsonArray("1")).hasSize(2);
             continuesWork(three);
         }

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
  * addresses, and deduplication across segments.</td></tr>
  * <tr><td>7</td><td>Commands, peer requests and files that cover many topics at once, and
  * {@linkplain SegmentMetadata#isUnused() unused} segments.</td></tr>
- * <tr><td>8</td><td>Zones and other {@link NodeTraits}, the deletion of named cursors, and restores
+ * <tr><td>8</td><td>Zones and other {@link NodeTraits}, the removal of surplus replicas, the deletion of named cursors, and restores
  * from a backup.</td></tr>
  * </table>
  */
