@@ -102,6 +102,23 @@ final class ClusterConsoleTest {
     }
 
     @Test
+    void rebalancingIsDescribedOnlyWhileThereIsWork() {
+        open("/");
+        page.awaitText("#nodes", "Node 3");
+        page.text(
+                "import('/overview.js').then(it => { window.said = [it.rebalancing({id: 4, pendingBytes: 2048, pendingLeaders: 1, movedBytes: 1024}), it.rebalancing({id: 1, pendingBytes: 0, pendingLeaders: 0, movedBytes: 9})]; })");
+        page.awaitTrue("window.said !== undefined");
+
+        assertThat(page.text("said[0].textContent"))
+                .contains(
+                        "Node 4 is rebalancing",
+                        "2 KiB to receive",
+                        "1 partition to hand over",
+                        "received 1 KiB");
+        assertThat(page.text("said[1]")).isEqualTo("null");
+    }
+
+    @Test
     void deadLettersOfAnotherNodeAreTwoLinksAway() {
         open("/groups");
         page.awaitText("#list", "billing", "orders", "120", "2", "3");
@@ -230,8 +247,12 @@ final class ClusterConsoleTest {
         page.awaitText("#entries-problems", "This page is incomplete.");
 
         await().until(() -> cluster.ask("REMOVE " + stopped + " force").equals("OK"));
-        open("/topics/lost?tail=1");
-        page.awaitText("#view", "Skipped segment", "later", "first");
+        await("the entries on both sides of a lost segment")
+                .until(
+                        () -> cluster.partialPage("entries?topic=lost"),
+                        found ->
+                                found.encode().contains("Skipped segment")
+                                        && found.getJsonArray("entries").size() >= 2);
     }
 
     private static void open(String path) {

@@ -62,7 +62,10 @@ final class ConsoleCluster implements AutoCloseable {
                         TopicRecord.of(MARKUP, MARKUP).withHeader(MARKUP, MARKUP),
                         TopicRecord.of("fifth", "text").withHeader("trace", "Größe"),
                         TopicRecord.of("last", "more text")));
-        run("COMMIT orders@1 export 2 10", "GET samples", "GET samples");
+        run(
+                "COMMIT orders@1 export " + ask("LOCATE orders@1 80").substring("OK ".length()),
+                "GET samples",
+                "GET samples");
         run("GROUPSET orders billing 1 0 1 orders-dead", "TAKE orders@2 billing 2 65536 1 0");
         // The expired holds become dead letters when the group is asked for more.
         await().until(

@@ -35,7 +35,7 @@ public final class ClusterQuery {
         /**
          * Sends a request to whichever node can answer it.
          *
-         * @param isWanted false once nobody waits for the reply
+         * @param isWanted false once the query no longer waits for the reply
          */
         void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer);
 

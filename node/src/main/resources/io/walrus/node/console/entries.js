@@ -1,5 +1,5 @@
 // The entries of one partition, newest first: paging, jumps, search and the live tail.
-import {step} from './lists.js';
+import {REFRESH_MILLIS, step} from './lists.js';
 import {byId, count, dayAndClock, el, empty, entryCount, failure, fill, plural, problems} from './look.js';
 import {entryRow} from './payload.js';
 import {api, go, here, params, Poller} from './router.js';
@@ -16,7 +16,7 @@ export class EntryBrowser {
   constructor(topic) {
     this.topic = topic;
     this.element = el('section', {}, byId('entries-template').content.cloneNode(true));
-    this.poller = new Poller(() => api('cluster/entries', this.request()), page => this.show(page), error => this.fail(error), 0);
+    this.poller = new Poller(() => api('cluster/entries', this.request()), page => this.show(page), error => this.fail(error), REFRESH_MILLIS);
     const on = (id, type, handler) => this.element.querySelector(`#${id}`).addEventListener(type, handler);
     on('entries-form', 'submit', event => { event.preventDefault(); this.submit(); });
     on('start', 'change', () => { if (this.offerStart()) this.submit(); });
@@ -45,7 +45,7 @@ export class EntryBrowser {
     }
     this.showControls(asked);
     this.last = null;
-    this.poller.intervalMillis = this.isTailing ? TAIL_MILLIS : 0;
+    this.poller.intervalMillis = this.isTailing ? TAIL_MILLIS : REFRESH_MILLIS;
     fill(byId('range'), asked.has('search') ? 'Searching…' : 'Loading…');
     this.poller.restart();
   }
@@ -98,12 +98,14 @@ export class EntryBrowser {
 
   show(page) {
     fill(byId('entries-problems'), problems(page));
+    // Outside the live tail, a request is repeated only until it succeeds.
+    if (!this.isTailing && page.complete && (page.problemCount === 0 || page.entries.length > 0)) this.poller.stop();
     if (this.last && this.last.topicId !== page.topicId) {
       // The topic was deleted and created again, so its offsets start over.
       this.update();
-    } else if (this.last) {
+    } else if (this.last && this.isTailing) {
       this.append(page);
-    } else {
+    } else if (!this.last || ['from', 'to', 'end', 'problemCount'].some(key => this.last[key] !== page[key])) {
       this.last = page;
       this.entries = page.entries;
       this.redraw();

@@ -96,7 +96,7 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
   ], cluster.nodes));
 }
 
-function rebalancing({id, pendingBytes, pendingLeaders, movedBytes, waitingFor}) {
+export function rebalancing({id, pendingBytes, pendingLeaders, movedBytes, waitingFor}) {
   const left = [pendingBytes > 0 && `about ${bytes(pendingBytes)} to receive`, pendingLeaders > 0 && `${plural(pendingLeaders, 'partition')} to hand over`].filter(Boolean);
   if (left.length === 0 && !waitingFor) return null;
   return el('p', {className: 'note'}, left.length > 0 && `Node ${id} is rebalancing, with ${left.join(' and ')}. `,

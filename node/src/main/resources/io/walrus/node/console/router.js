@@ -67,7 +67,6 @@ export async function api(path, values) {
 
 /** Repeats a request while the tab is visible. An answer that arrives after a restart is dropped. */
 export class Poller {
-  /** An interval of 0 fetches once. */
   constructor(load, show, fail, intervalMillis) {
     Object.assign(this, {load, show, fail, intervalMillis, round: 0});
   }
@@ -77,7 +76,7 @@ export class Poller {
     const round = this.round;
     const [show, outcome] = await this.load().then(answer => [this.show, answer], error => [this.fail, error]);
     if (round !== this.round) return;
-    if (this.intervalMillis > 0 && !isStill) this.schedule();
+    if (!isStill) this.schedule();
     show(outcome);
   }
 
