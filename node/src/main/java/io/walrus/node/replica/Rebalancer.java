@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  *
  * <p>Rebalancing needs {@link FeatureLevel#OPERATIONS}. An upgrade alone must not raise the level,
  * so a node raises it only if there is work, and it has seen a node join or stay down for long, or
- * the operator has set the rate.
+ * the operator has changed the rate.
  *
  * <p>A balanced cluster is recognized by its sums, without a look at the topics. A search that
  * finds nothing is not repeated until the sums or the disks change.
@@ -354,7 +354,7 @@ public final class Rebalancer {
         }
         if (!mayRaiseLevel) {
             levelObstacle =
-                    "feature level 8; restart a node with --rebalance-rate to move the cluster to it";
+                    "feature level 8, which a restart of one node with a --rebalance-rate other than the default permits";
             return CompletableFuture.completedStage(false);
         }
         if (pendingLeaders == 0 && sums.extra() == 0 && !hasWorkForAnyNode) {

@@ -8,6 +8,7 @@ import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -35,6 +36,8 @@ final class FakeNodeStatus implements NodeStatus {
     List<Integer> lagging = List.of();
     List<SegmentCopy> copying = List.of();
     List<GroupReport> groups = List.of();
+    Set<Integer> voters = Set.of();
+    RebalanceReport rebalancing = RebalanceReport.IDLE;
 
     @Override
     public NodeFacts facts() {
@@ -49,7 +52,15 @@ final class FakeNodeStatus implements NodeStatus {
     @Override
     public RaftStatus raft() {
         return new RaftStatus(
-                1, "Leader", 1, leader, 1, 1, new TreeSet<>(), new TreeSet<>(), new TreeMap<>());
+                1,
+                "Leader",
+                1,
+                leader,
+                1,
+                1,
+                new TreeSet<>(voters),
+                new TreeSet<>(),
+                new TreeMap<>());
     }
 
     @Override
@@ -142,5 +153,10 @@ final class FakeNodeStatus implements NodeStatus {
     @Override
     public CompletionStage<List<GroupReport>> groups() {
         return CompletableFuture.completedStage(groups);
+    }
+
+    @Override
+    public RebalanceReport rebalancing() {
+        return rebalancing;
     }
 }
