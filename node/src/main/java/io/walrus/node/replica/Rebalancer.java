@@ -74,10 +74,11 @@ public final class Rebalancer {
     /** The members at the last change; only {@link #onChange} uses it. */
     private Set<Integer> members = Set.of();
 
-    /** The next three fields belong to {@link #checks}. */
+    /** The next four fields belong to {@link #checks}. */
     private Set<Integer> lastLive = Set.of();
 
     private long repairedNanos;
+    private int lastSurplus;
     private List<Object> fruitlessForLeaders = List.of();
 
     /**
@@ -188,7 +189,11 @@ public final class Rebalancer {
                     Set<Integer> live = new TreeSet<>(liveNodes.get());
                     mayRaiseLevel |= !repair.absent().isEmpty();
                     obstacle = findObstacle(sums, live);
-                    List<Integer> successors = LeaderBalance.successors(sums, self.nodeId(), live);
+                    List<Integer> surplus = LeaderBalance.successors(sums, self.nodeId(), live);
+                    // Busy topics rotate anyway, so a surplus counts only if it lasts.
+                    List<Integer> successors =
+                            surplus.subList(0, Math.min(surplus.size(), lastSurplus));
+                    lastSurplus = surplus.size();
                     pendingLeaders = successors.size();
                     batches.request();
                     return mayWork()

@@ -148,7 +148,7 @@ final class SegmentBalance {
         return fill(self) < level
                 && level < fill(source)
                 && sourceBytes - bytesOn(self) - bytes
-                        > Math.max(slackBytes, TOLERANCE * sourceBytes);
+                        > Math.max((double) slackBytes, TOLERANCE * sourceBytes);
     }
 
     private boolean hasRoomFor(long bytes) {

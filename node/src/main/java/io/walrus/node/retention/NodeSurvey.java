@@ -1,6 +1,7 @@
 package io.walrus.node.retention;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
@@ -30,6 +31,11 @@ public final class NodeSurvey {
     private static final String FREE = "disk_free_bytes";
     private static final String TOTAL = "disk_total_bytes";
 
+    /** Measuring the log visits every file, so an idle node with more topics does it rarely. */
+    private static final int FEW_TOPICS_MAX = 1_000;
+
+    private static final long IDLE_MEASURE_MILLIS = 60_000;
+
     private final int self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -42,6 +48,11 @@ public final class NodeSurvey {
     private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
     private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
+
+    /** The version of the metadata, and the time, at the last measurement. Guarded by this. */
+    private long measuredVersion = -1;
+
+    private long measuredMillis;
 
     /**
      * @param ownDisk measures the disk of this node; it may block
@@ -136,8 +147,23 @@ public final class NodeSurvey {
     }
 
     private CompletionStage<Void> checkDisk() {
-        var unused = store.onWorker(ownDisk).thenAccept(disk -> disks.put(self, disk));
+        if (isMeasurementDue()) {
+            var unused = store.onWorker(ownDisk).thenAccept(disk -> disks.put(self, disk));
+        }
         return store.isDiskFull().thenAccept(isFull -> setFull(self, isFull));
+    }
+
+    private synchronized boolean isMeasurementDue() {
+        ClusterMetadata view = metadata.view();
+        long now = clock.monotonicMillis();
+        if (view.topics().size() > FEW_TOPICS_MAX
+                && view.version() == measuredVersion
+                && now - measuredMillis < IDLE_MEASURE_MILLIS) {
+            return false;
+        }
+        measuredVersion = view.version();
+        measuredMillis = now;
+        return true;
     }
 
     private void askOthers(Predicate<Integer> isDue) {
