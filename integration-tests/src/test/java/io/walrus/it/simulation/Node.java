@@ -44,7 +44,6 @@ final class Node {
 
     static final int RPC_MILLIS = 5_000;
 
-    private static final int MONITOR_MILLIS = 1_000;
     private static final long SYNC_NANOS = 200_000;
 
     private final Cluster cluster;
@@ -149,7 +148,7 @@ final class Node {
                 new RoutingOptions(
                         RPC_MILLIS,
                         Consensus.HEARTBEAT_MILLIS,
-                        MONITOR_MILLIS,
+                        cluster.setup.monitorMillis(),
                         1_000,
                         ReadRule.AT_MOST_ONCE);
         plane =

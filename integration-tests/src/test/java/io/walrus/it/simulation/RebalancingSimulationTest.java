@@ -15,9 +15,11 @@ import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 final class RebalancingSimulationTest {
     private static final int SEGMENT_ENTRIES = 4;
-    private static final int SETTLE_MILLIS_MAX = 120_000;
+    private static final int SETTLE_MILLIS_MAX = 240_000;
 
     private final Timeline time =
             new Timeline(
@@ -42,6 +44,9 @@ final class RebalancingSimulationTest {
                             ? Optional.of(System.out::println)
                             : Optional.empty());
     private final Map<String, List<String>> written = new TreeMap<>();
+
+    /** Every copy that a node was seen to hold. */
+    private final Set<Map.Entry<Integer, StoredSegment>> everHeld = new HashSet<>();
 
     @Test
     @Tag("slow")
@@ -53,13 +58,13 @@ final class RebalancingSimulationTest {
                 clients -> {
                     Cluster cluster = clients.cluster;
                     grow(cluster, 10);
-                    write(clients, 100, 4);
+                    write(clients, 50, 4);
                     // Some receivers die between recording their copy and dropping the old one.
                     var kills = new AtomicInteger();
                     cluster.consensus.whenApplied(
                             command -> {
                                 if (command instanceof MetadataCommand.ChangeReplica add
-                                        && time.chance(0.02)
+                                        && time.chance(0.05)
                                         && kills.incrementAndGet() <= 3) {
                                     Machine receiver = cluster.machine(add.replica().node());
                                     time.afterMillis(0, receiver::kill);
@@ -71,16 +76,19 @@ final class RebalancingSimulationTest {
                     for (int round = 0; round < 3; round++) {
                         time.runUntil(
                                 () -> cluster.serving().stream().anyMatch(node -> isMoving(node)),
-                                10_000);
+                                15_000);
                         new Faults(cluster).runFor(1_000);
                     }
                     settle(cluster);
 
                     assertThat(kills).hasPositiveValue();
+                    assertThat(everHeld.size() - 600)
+                            .as("copies made for about 480 moves")
+                            .isLessThan(900);
                     assertThat(stored(cluster).values())
                             .hasSize(50)
-                            .allSatisfy(count -> assertThat(count).isBetween(20L, 28L));
-                    assertThat(led(cluster).values()).hasSize(50).containsOnly(2L);
+                            .allSatisfy(count -> assertThat(count).isBetween(10L, 14L));
+                    assertThat(led(cluster).values()).hasSize(50).containsOnly(1L);
                     ClusterMetadata state = cluster.consensus.state();
                     assertThat(segments(state).filter(segment -> !segment.isSealedEmpty()))
                             .allMatch(segment -> Zones.count(state, segment.replicas()) == 3);
@@ -270,9 +278,15 @@ final class RebalancingSimulationTest {
     }
 
     private void keepChecking(Cluster cluster) {
+        cluster.serving()
+                .forEach(
+                        node ->
+                                node.store()
+                                        .segments()
+                                        .forEach(held -> everHeld.add(Map.entry(node.id(), held))));
         ReplicaChecks.replicasAreOnDisk(cluster)
                 .ifPresentOrElse(
-                        time::fail, () -> time.afterMillis(200, () -> keepChecking(cluster)));
+                        time::fail, () -> time.afterMillis(500, () -> keepChecking(cluster)));
     }
 
     private static void grow(Cluster cluster, int nodes) {
@@ -311,7 +325,7 @@ final class RebalancingSimulationTest {
                     .as("the cluster comes to rest; unlisted copies: %s", unlisted(cluster))
                     .isLessThan(end);
             version = cluster.consensus.state().version();
-            time.runFor(6_000);
+            time.runFor(5L * cluster.setup.monitorMillis());
         }
         new Convergence(cluster).await();
         assertThat(segments(cluster.consensus.state()).filter(segment -> !segment.isSealedEmpty()))

@@ -64,6 +64,11 @@ record Setup(
                 time.oneOf(List.of(0, 0, 0, 0, 2, 3)));
     }
 
+    /** Each check asks every other node, which takes most of the time of a large simulation. */
+    int monitorMillis() {
+        return nodes > 10 ? 3_000 : 1_000;
+    }
+
     boolean syncsEachAppend() {
         return fsync instanceof FsyncPolicy.Each;
     }

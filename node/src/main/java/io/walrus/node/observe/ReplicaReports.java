@@ -93,7 +93,12 @@ public final class ReplicaReports {
         if (!report.waitingFor().isEmpty()) {
             rebalance.put("waiting_for", report.waitingFor());
         }
-        PlacementWarnings.of(status).forEach(metrics.putArray("cluster_warnings")::add);
+        ArrayNode warnings = metrics.putArray("cluster_warnings");
+        PlacementWarnings.of(status).forEach(warnings::add);
+        if (status.view().restore().isPresent()) {
+            warnings.add(
+                    "a restore from a backup is unfinished, so wait for 'walrus restore' or run it again");
+        }
         ObjectNode usage = metrics.putObject("node_usage");
         TopicCensus.Counts counts = status.topicCounts();
         Map<Integer, DiskUsage> disks = status.disks();

@@ -186,23 +186,36 @@ final class ReplicaRepair {
                 .thenCompose(
                         isWanted ->
                                 isWanted
-                                        ? metadata.propose(add).thenApply(Outcome::isApplied)
+                                        ? metadata.propose(add)
+                                                .thenApply(outcome -> isAdded(segment, outcome))
                                         : CompletableFuture.completedStage(false))
-                .whenComplete((isAdded, failure) -> endMove(segment, failure == null && isAdded));
+                .whenComplete(
+                        (isAdded, failure) -> {
+                            if (failure != null) {
+                                // The next attempt may resume the copy.
+                                copier.want(segment);
+                            }
+                            endMove(segment);
+                        });
+    }
+
+    /** A proposal without an answer may still be applied, so its copy stays for a while. */
+    private boolean isAdded(StoredSegment segment, Outcome outcome) {
+        if (outcome instanceof Outcome.Unknown) {
+            copier.want(segment);
+        }
+        return outcome.isApplied();
     }
 
     private synchronized boolean beginMove(StoredSegment segment) {
         return !isStopped && !running.contains(segment) && moving.add(segment);
     }
 
-    private void endMove(StoredSegment segment, boolean isAdded) {
+    private void endMove(StoredSegment segment) {
         ClusterMetadata view = metadata.view();
         if (segment.isRemovedIn(view) || segment.topic().isDeletedIn(view)) {
             dropIfHeld(segment);
-        } else if (!isAdded) {
-            // The copy stays for a while, because a proposal without an answer may still be
-            // applied.
-            copier.want(segment);
+        } else {
             surplus.add(segment);
         }
         synchronized (this) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
@@ -37,8 +38,12 @@ final class SegmentBalance {
     private final long slackBytes;
     private final ClusterLoad.Sums sums;
     private final Map<Integer, Long> assumed = new HashMap<>();
+    private final int zoneCount;
     private final double averageFill;
     private final double zoneFill;
+
+    /** This node and the others that are well below the average. */
+    private final List<Integer> receivers;
 
     /**
      * @param disks the disks of the live nodes; a node whose disk is unknown takes no part
@@ -55,8 +60,19 @@ final class SegmentBalance {
         this.live = live;
         this.disks = disks;
         this.slackBytes = slackBytes;
+        this.zoneCount = Zones.count(view, live);
         this.averageFill = fillOf(node -> true);
         this.zoneFill = fillOf(node -> Zones.areSame(view, node, self));
+        this.receivers =
+                live.stream()
+                        .filter(
+                                node ->
+                                        node == self
+                                                || (hasRoom(node, 0)
+                                                        && fill(node)
+                                                                < (1 - TOLERANCE) * averageFill))
+                        .sorted()
+                        .toList();
     }
 
     /** Whether any segment could move here. This does not look at the topics. */
@@ -96,6 +112,23 @@ final class SegmentBalance {
                                         : evensOut(node, bytes)
                                                 && zonesAfterMove(holders, node) >= zones)
                 .max(Comparator.comparingDouble(this::fill));
+    }
+
+    /**
+     * Whether it is this node's turn for a segment. The receivers divide the segments among
+     * themselves, because all but one of the copies are wasted if several take the same one.
+     */
+    boolean hasTurn(TopicMetadata topic, SegmentMetadata segment) {
+        long seed =
+                31 * (1_000_003 * topic.id() + segment.number()) + segment.replicas().hashCode();
+        return Zones.count(view, segment.replicas())
+                        < Math.min(segment.replicas().size(), zoneCount)
+                || receivers.get(new SplittableRandom(seed).nextInt(receivers.size())) == self;
+    }
+
+    /** The number of nodes that are looking for segments, including this one if it is live. */
+    int receiverCount() {
+        return receivers.size();
     }
 
     /** Returns the holder whose replica is the least useful. */

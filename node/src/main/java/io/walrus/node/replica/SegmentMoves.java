@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -105,6 +106,7 @@ final class SegmentMoves {
                 choose(
                         view.topics().values().stream(),
                         false,
+                        BATCH_MAX,
                         (topic, segment) ->
                                 segment.size().isEmpty()
                                                 && isResponsible(view, topic, segment, live)
@@ -141,6 +143,7 @@ final class SegmentMoves {
                 choose(
                         view.topics().values().stream(),
                         true,
+                        BATCH_MAX,
                         (topic, segment) -> {
                             List<Integer> holders = liveHolders(view, segment, live);
                             if (holders.size() <= view.replicasOf(topic)
@@ -197,28 +200,52 @@ final class SegmentMoves {
                                                                 .isPresent()));
     }
 
-    /** Moves segments to this node. The search continues where the last one ended. */
+    /**
+     * Moves segments to this node. It takes them out of turn only in small batches, when it finds
+     * no others.
+     */
     CompletionStage<Boolean> move(ClusterMetadata view, SegmentBalance balance) {
-        String after = searchedUpTo + "\0";
-        List<Choice> batch =
-                choose(
-                        Stream.concat(
-                                view.topics().tailMap(after).values().stream(),
-                                view.topics().headMap(after).values().stream()),
-                        true,
-                        (topic, segment) -> {
-                            Optional<Integer> source = balance.sourceOf(topic, segment);
-                            source.ifPresent(
-                                    node -> {
-                                        balance.assume(node, -ClusterLoad.bytesOf(segment));
-                                        balance.assume(self.nodeId(), ClusterLoad.bytesOf(segment));
-                                        searchedUpTo = topic.name();
-                                    });
-                            return source;
-                        });
+        List<Choice> batch = chooseMoves(view, balance, balance::hasTurn, BATCH_MAX);
+        if (batch.isEmpty()) {
+            int rivals = balance.receiverCount();
+            batch =
+                    chooseMoves(
+                            view,
+                            balance,
+                            (topic, segment) -> true,
+                            Math.max(1, BATCH_MAX / (rivals * rivals)));
+        }
         batchBytes =
                 batch.stream().mapToLong(choice -> ClusterLoad.bytesOf(choice.segment())).sum();
         return runAll(batch, this::move);
+    }
+
+    /** The search continues after the topic in which the last one ended. */
+    private List<Choice> chooseMoves(
+            ClusterMetadata view,
+            SegmentBalance balance,
+            BiPredicate<TopicMetadata, SegmentMetadata> isCandidate,
+            int countMax) {
+        String after = searchedUpTo + "\0";
+        return choose(
+                Stream.concat(
+                        view.topics().tailMap(after).values().stream(),
+                        view.topics().headMap(after).values().stream()),
+                true,
+                countMax,
+                (topic, segment) -> {
+                    Optional<Integer> source =
+                            isCandidate.test(topic, segment)
+                                    ? balance.sourceOf(topic, segment)
+                                    : Optional.empty();
+                    source.ifPresent(
+                            node -> {
+                                balance.assume(node, -ClusterLoad.bytesOf(segment));
+                                balance.assume(self.nodeId(), ClusterLoad.bytesOf(segment));
+                                searchedUpTo = topic.name();
+                            });
+                    return source;
+                });
     }
 
     private CompletionStage<Boolean> move(Choice choice) {
@@ -320,6 +347,7 @@ final class SegmentMoves {
     private List<Choice> choose(
             Stream<TopicMetadata> topics,
             boolean readsEntries,
+            int countMax,
             BiFunction<TopicMetadata, SegmentMetadata, Optional<Integer>> loserOf) {
         List<Choice> batch = new ArrayList<>();
         long weight = 0;
@@ -337,7 +365,7 @@ final class SegmentMoves {
                     batch.add(new Choice(topic, segment, loser.get()));
                     weight += readsEntries ? SegmentCopier.weightOf(segment) : 0;
                 }
-                if (batch.size() == BATCH_MAX || weight >= SegmentCopier.WEIGHT_MAX) {
+                if (batch.size() == countMax || weight >= SegmentCopier.WEIGHT_MAX) {
                     return batch;
                 }
             }
