@@ -96,11 +96,14 @@ public final class MicrometerClientMetrics implements ClientMetrics {
                             .tag("kind", lowerCase(kind))
                             .register(registry));
         }
-        Gauge.builder("walrus.client.connections", shared.connections(), AtomicInteger::get)
-                .description("Open connections")
-                .tags(tags)
-                .strongReference(true)
-                .register(registry);
+        // Micrometer logs a warning if a gauge is registered twice.
+        if (registry.find("walrus.client.connections").tags(tags).gauge() == null) {
+            Gauge.builder("walrus.client.connections", shared.connections(), AtomicInteger::get)
+                    .description("Open connections")
+                    .tags(tags)
+                    .strongReference(true)
+                    .register(registry);
+        }
     }
 
     private static synchronized Shared sharedOf(MeterRegistry registry, String name) {
