@@ -26,7 +26,7 @@ final class NodeDrainCommand implements Runnable {
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
-        root.connect(spec.commandLine(), server)
+        root.connectToOneNode(spec.commandLine(), server)
                 .call(undo ? new Command.Undrain() : new Command.Drain());
         root.note(
                 undo

@@ -42,7 +42,7 @@ final class NodeLeaveCommand implements Runnable {
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = root.connectToOneNode(spec.commandLine(), server);
         String left = "";
         int failures = 0;
         while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {

@@ -89,6 +89,11 @@ final class ServerOptions {
         }
     }
 
+    /** Whether {@code --addr} was given. */
+    boolean hasAddresses() {
+        return addresses != null;
+    }
+
     /** These, and where they are silent, the others. */
     WalrusClientOptions clientOptions(ServerOptions others) {
         return clientOptionsAt(addresses != null ? addresses : others.addresses, others);

@@ -66,6 +66,22 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
         return connection;
     }
 
+    /**
+     * Connects for a command that changes the node which it reaches, so the choice must not be left
+     * to chance.
+     */
+    ServerConnection connectToOneNode(CommandLine command, ServerOptions options) {
+        if (!options.hasAddresses()
+                && !server.hasAddresses()
+                && streams.defaultAddress().contains(",")) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "this command applies to one node, but WALRUS_ADDR is %s; select the node with --addr"
+                            .formatted(streams.defaultAddress()));
+        }
+        return connect(command, options);
+    }
+
     /** The options of a client for the server that was named, here or before the command. */
     WalrusClientOptions clientOptions(CommandLine command, ServerOptions options) {
         try {

@@ -48,6 +48,15 @@ class DefaultAddressTest extends CliAtServer {
         assertThat(err.toString(UTF_8)).contains("environment variable WALRUS_ADDR", "a:b");
     }
 
+    @Test
+    void listDoesNotChooseTheNodeThatLeaves() {
+
+        String two = server.address() + "," + server.address();
+
+        assertThat(runWith(two, "node", "leave")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString(UTF_8)).contains("select the node with --addr");
+    }
+
     private int runWith(String defaultAddress, String... arguments) {
         return WalrusCommandLine.run(streams(defaultAddress), arguments, () -> new Object[0]);
     }

@@ -134,6 +134,7 @@ final class RaftTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void wrongCertificateIsRefusedUntilItsFilesAreReplaced() throws IOException {
         pem.selfSigned("other");
         start(1, "required", "node");
@@ -149,6 +150,7 @@ final class RaftTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void optionalTlsFallsBackWhileTheCertificatesDiffer() throws IOException {
         pem.selfSigned("other");
         start(1, "optional", "node");
