@@ -46,6 +46,25 @@ class ClusterBalanceTest extends CliAtServer {
                 .containsPattern("ZONE +LEADS +STORED +FREE\n.* eu-1 +7 +1.5 MiB +2 GiB\n");
     }
 
+    @Test
+    void healthDoesNotCountThePartitionsThatHoldKafkaCommits() {
+        useServer(
+                request -> {
+                    if (request instanceof Command.State state) {
+                        int partitions =
+                                state.topic().startsWith(KafkaGroups.OFFSETS_TOPIC) ? 3 : 1;
+                        return new Reply.Json(
+                                "{\"leader_node\":1,\"partitions\":" + partitions + "}");
+                    }
+                    return new Reply.Json(
+                            request instanceof Command.Topics
+                                    ? "[\"a\",\"b\",\"c\",\"d\"]"
+                                    : METRICS.formatted(server.address(), ""));
+                });
+
+        assertThat(run("cluster", "health").out()).contains("1 of 1 node answers, 4 topics; ");
+    }
+
     private void serve(String rebalance) {
         useServer(
                 request ->

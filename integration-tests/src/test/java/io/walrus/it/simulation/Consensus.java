@@ -92,9 +92,9 @@ final class Consensus {
         return log.floorEntry(version).getValue().view();
     }
 
-    /** Sets a listener for the commands that succeed. */
+    /** Adds a listener for the commands that succeed. */
     void whenApplied(Consumer<MetadataCommand> listener) {
-        whenApplied = listener;
+        whenApplied = whenApplied.andThen(listener);
     }
 
     void add(Member member) {

@@ -264,6 +264,9 @@ final class RebalancingSimulationTest {
                                     zones);
                     var clients = new Clients(new Cluster(time, setup));
                     keepChecking(clients.cluster);
+                    clients.cluster.consensus.whenApplied(
+                            command ->
+                                    ReplicaChecks.replicasAreOnDisk(command).ifPresent(time::fail));
                     steps.accept(clients);
                     written.forEach(
                             (topic, entries) ->
@@ -321,6 +324,7 @@ final class RebalancingSimulationTest {
         long end = time.millis() + SETTLE_MILLIS_MAX;
         long version = -1;
         while (version != cluster.consensus.state().version() || !unlisted(cluster).isEmpty()) {
+            assertThat(time.failures()).isEmpty();
             assertThat(time.millis())
                     .as("the cluster comes to rest; unlisted copies: %s", unlisted(cluster))
                     .isLessThan(end);

@@ -61,4 +61,13 @@ final class ReplicaChecks {
         }
         return Optional.empty();
     }
+
+    /**
+     * A node that misses a copy withdraws it within moments, which a periodic check would not see.
+     */
+    static Optional<String> replicasAreOnDisk(MetadataCommand applied) {
+        return applied instanceof MetadataCommand.ChangeReplica change && !change.holds()
+                ? Optional.of("ReplicasAreOnDisk: a node has found its copy missing: " + change)
+                : Optional.empty();
+    }
 }
