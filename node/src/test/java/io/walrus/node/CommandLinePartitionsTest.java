@@ -25,7 +25,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -238,7 +237,7 @@ class CommandLinePartitionsTest {
     }
 
     @Test
-    void kafkaGroupsAddressesAndHiddenPartitionsAreShown() {
+    void kafkaGroupsAndAddressesAreShownButHiddenPartitionsAreNotCounted() {
         fill("consumed");
         Map<String, Object> settings =
                 Map.of(
@@ -277,9 +276,7 @@ class CommandLinePartitionsTest {
         assertThat(run("cluster nodes").out())
                 .contains(WALRUS.kafkaBootstrapServers().split(",", -1));
         int partitions =
-                Stream.concat(
-                                await(WALRUS.client().topics()).stream(),
-                                Stream.of("__group.0.kafka-offsets"))
+                await(WALRUS.client().topics()).stream()
                         .mapToInt(topic -> await(WALRUS.client().partitions(topic)))
                         .sum();
         assertThat(new JsonObject(run("cluster health -o json").out()).getInteger("partitions"))
