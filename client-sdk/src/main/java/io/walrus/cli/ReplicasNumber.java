@@ -43,7 +43,8 @@ final class ReplicasNumber {
     /** What comes of it, for a person. */
     static String next(Command.Replicas set) {
         return ("OK: new segments of %s will have %s. Existing segments with"
-                        + " fewer replicas are copied in the background; check the"
+                        + " fewer replicas are copied in the background, and rebalancing"
+                        + " removes extra ones; check the"
                         + " progress with 'walrus topic describe %s'.")
                 .formatted(
                         set.topic(),
@@ -56,7 +57,8 @@ final class ReplicasNumber {
     /** Likewise. */
     static String next(Command.Factor set) {
         return ("OK: new segments will have %s. Existing segments with"
-                        + " fewer replicas are copied in the background; check the"
+                        + " fewer replicas are copied in the background, and rebalancing"
+                        + " removes extra ones; check the"
                         + " progress with 'walrus cluster health'.")
                 .formatted(counted(set.replicas()));
     }

@@ -53,7 +53,12 @@ class DefaultAddressTest extends CliAtServer {
 
         String two = server.address() + "," + server.address();
 
-        assertThat(runWith(two, "node", "leave")).isEqualTo(ExitCode.USAGE);
+        assertThat(
+                        WalrusCommandLine.run(
+                                streams(two),
+                                new String[] {"leave"},
+                                () -> new Object[] {new NodeLeaveCommand()}))
+                .isEqualTo(ExitCode.USAGE);
         assertThat(err.toString(UTF_8)).contains("select the node with --addr");
     }
 
