@@ -44,7 +44,7 @@ final class BackupCluster implements AutoCloseable {
         join(node(id).stopAtOnce());
     }
 
-    /** Returns the reply of node 1, and asks again while there is no leader. */
+    /** Returns the reply of node 1, and asks again while a leader is missing. */
     synchronized String ask(String request) {
         return await().pollDelay(Duration.ZERO)
                 .pollInSameThread()

@@ -317,7 +317,7 @@ final class RebalancingSimulationTest {
     }
 
     /**
-     * Waits until the metadata stands still, and until the disks hold nothing but the listed
+     * Waits until the metadata stops changing, and until the disks hold nothing but the listed
      * replicas.
      */
     private void settle(Cluster cluster) {

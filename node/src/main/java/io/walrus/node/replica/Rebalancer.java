@@ -92,7 +92,9 @@ public final class Rebalancer {
     private boolean isReceiving;
     private long measuredNanos;
 
-    private volatile boolean mayRaiseLevel;
+    /** Whether a node has joined or was absent, which is a reason to raise the level. */
+    private volatile boolean hasSeenCause;
+
     private volatile String obstacle = "the node to start";
     private volatile String levelObstacle = "";
     private volatile long pendingBytes;
@@ -122,7 +124,7 @@ public final class Rebalancer {
         this.disks = disks;
         this.scheduler = scheduler;
         this.options = options;
-        this.mayRaiseLevel = options.isRequested();
+
         this.repairedNanos = scheduler.nanoTime();
         this.measuredNanos = repairedNanos;
         this.traits = new TraitsPublisher(self, metadata, options.zone(), disks);
@@ -147,7 +149,7 @@ public final class Rebalancer {
         if (members.isEmpty()) {
             traits.update();
         } else if (!members.containsAll(view.nodes().keySet()) && !view.topics().isEmpty()) {
-            mayRaiseLevel = true;
+            hasSeenCause = true;
         }
         members = view.nodes().keySet();
     }
@@ -187,7 +189,7 @@ public final class Rebalancer {
                         return CompletableFuture.completedStage(null);
                     }
                     Set<Integer> live = new TreeSet<>(liveNodes.get());
-                    mayRaiseLevel |= !repair.absent().isEmpty();
+                    hasSeenCause |= !repair.absent().isEmpty();
                     obstacle = findObstacle(sums, live);
                     List<Integer> surplus = LeaderBalance.successors(sums, self.nodeId(), live);
                     // Busy topics rotate anyway, so a surplus counts only if it lasts.
@@ -336,6 +338,10 @@ public final class Rebalancer {
         ClusterMetadata view = sums.view();
         SegmentBalance balance = balance(sums);
         boolean needsLevel = view.featureLevel() < FeatureLevel.OPERATIONS;
+        // The level also decides how the nodes of a cluster without replication leave.
+        boolean mayRaiseLevel =
+                options.isRequested()
+                        || (hasSeenCause && view.featureLevel() >= FeatureLevel.REPLICAS);
         List<Object> state = List.of(stateOf(sums), mayRaiseLevel);
         if (!state.equals(searchedWhileWaiting)) {
             searchedWhileWaiting = state;
@@ -359,7 +365,7 @@ public final class Rebalancer {
         }
         if (!mayRaiseLevel) {
             levelObstacle =
-                    "feature level 8, which a restart of one node with a --rebalance-rate other than the default permits";
+                    "feature level 8; to allow it, restart one node with a --rebalance-rate other than the default";
             return CompletableFuture.completedStage(false);
         }
         if (pendingLeaders == 0 && sums.extra() == 0 && !hasWorkForAnyNode) {

@@ -80,7 +80,8 @@ final class TraitsPublisher {
             return wasNearlyFull;
         }
         boolean hasChoice =
-                view.nodes().size() > view.replicationFactor()
+                view.featureLevel() >= FeatureLevel.REPLICAS
+                        && view.nodes().size() > view.replicationFactor()
                         && all.values().stream().anyMatch(disk -> !disk.isNearlyFull(true));
         return own.isNearlyFull(wasNearlyFull)
                 && (hasChoice || view.featureLevel() >= FeatureLevel.OPERATIONS);
