@@ -17,10 +17,14 @@ final class Cluster {
     final List<Machine> machines = new ArrayList<>();
 
     Cluster(Timeline time, Setup setup) {
+        this(time, setup, Setup.REPLICAS);
+    }
+
+    Cluster(Timeline time, Setup setup, int replicas) {
         this.time = time;
         this.setup = setup;
         this.network = new Network(time, setup.nodes());
-        this.consensus = new Consensus(time, network, Setup.REPLICAS);
+        this.consensus = new Consensus(time, network, replicas);
     }
 
     void start() {

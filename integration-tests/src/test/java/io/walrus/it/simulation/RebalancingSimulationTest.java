@@ -145,6 +145,29 @@ final class RebalancingSimulationTest {
     }
 
     @Test
+    void newNodeDoesNotRaiseTheLevelOfAClusterWithoutReplication() {
+        run(
+                2,
+                1,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    cluster.growTo(1);
+                    time.runFor(3_000);
+                    write(clients, 8, 3);
+
+                    cluster.growTo(2);
+                    time.runFor(20_000);
+
+                    assertThat(cluster.consensus.state().featureLevel())
+                            .isEqualTo(FeatureLevel.FIRST);
+                    assertThat(node(cluster, 2).plane().rebalancing().waitingFor())
+                            .contains("--rebalance-rate");
+                });
+    }
+
+    @Test
     void extraCopiesGoWhenAnAbsentNodeReturns() {
         run(
                 4,
@@ -250,6 +273,15 @@ final class RebalancingSimulationTest {
 
     /** Runs the steps while the replicas are checked, and then reads everything back. */
     private void run(int nodes, Setup.Rebalancing rebalancing, int zones, Consumer<Clients> steps) {
+        run(nodes, Setup.REPLICAS, rebalancing, zones, steps);
+    }
+
+    private void run(
+            int nodes,
+            int replicas,
+            Setup.Rebalancing rebalancing,
+            int zones,
+            Consumer<Clients> steps) {
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);
@@ -262,7 +294,7 @@ final class RebalancingSimulationTest {
                                     Setup.Risk.NONE,
                                     rebalancing,
                                     zones);
-                    var clients = new Clients(new Cluster(time, setup));
+                    var clients = new Clients(new Cluster(time, setup, replicas));
                     keepChecking(clients.cluster);
                     clients.cluster.consensus.whenApplied(
                             command ->
