@@ -24,6 +24,9 @@ class StoredOnceTest {
 
     private static final int ENTRIES = 1_000;
 
+    /** Enough for the replies to the lookups that precede the appends on each connection. */
+    private static final int REPLY_BYTES_MAX = 3_000;
+
     @TempDir private Path dir;
 
     private final Vertx vertx = Vertx.vertx();
@@ -36,7 +39,7 @@ class StoredOnceTest {
     @Test
     void appendsWhoseRepliesAreLostAreStoredOnceAndInOrder() {
         try (ThreeNodes three = ThreeNodes.start(dir);
-                HangUpProxy proxy = new HangUpProxy(three.node(1).clientPort(), 1_500)) {
+                HangUpProxy proxy = new HangUpProxy(three.node(1).clientPort(), REPLY_BYTES_MAX)) {
             appendAndCheck(three, proxy);
         }
     }
@@ -44,7 +47,7 @@ class StoredOnceTest {
     @Test
     void appendsWithLostRepliesAreStoredOnceAcrossRollovers() {
         try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.segmentEntriesMax = 150);
-                HangUpProxy proxy = new HangUpProxy(three.node(1).clientPort(), 1_500)) {
+                HangUpProxy proxy = new HangUpProxy(three.node(1).clientPort(), REPLY_BYTES_MAX)) {
             List<Place> places = appendAndCheck(three, proxy);
             assertThat(places.get(ENTRIES - 1).segment()).isGreaterThan(5);
         }

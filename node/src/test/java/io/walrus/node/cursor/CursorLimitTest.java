@@ -40,7 +40,7 @@ class CursorLimitTest {
                 .isEqualTo(
                         new Reply.Err(
                                 ErrorCode.BAD_REQUEST,
-                                "cannot create cursor mail of events: there can be at most 1000 named cursors of a topic; reuse an existing cursor"));
+                                "cannot create cursor mail of events: there can be at most 1000 named cursors of a topic; reuse an existing cursor, or remove one with 'walrus cursor delete'"));
     }
 
     private static CommitCursor commit(TopicMetadata topic, String cursor) {
