@@ -28,15 +28,7 @@ final class CursorCommitCommand implements Runnable {
     @ParentCommand private CursorCommand group;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
-
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
-    private String topic;
-
-    @Parameters(index = "1", paramLabel = "CURSOR", description = "The name of the cursor.")
-    private String name;
+    @Mixin private CursorName names;
 
     @Parameters(
             index = "2",
@@ -53,18 +45,14 @@ final class CursorCommitCommand implements Runnable {
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
-        topic = WalrusCommand.topicOrPartition(command, topic);
-        try {
-            new Command.Cursor(topic, name);
-        } catch (IllegalArgumentException illegal) {
-            throw new CommandLine.ParameterException(command, "CURSOR: " + illegal.getMessage());
-        }
+        Command.Cursor cursor = names.check(command);
+        String name = cursor.name();
         PlaceParser word = PlaceParser.parse(command, "PLACE", text);
         ServerConnection connection = group.root().connect(command, server);
-        TopicPartitions partitions = TopicPartitions.of(connection, topic);
+        TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         word.checkAppliesTo(partitions);
         Map<String, Place> present =
-                isBackAllowed ? presentPlaces(connection, partitions) : Map.of();
+                isBackAllowed ? presentPlaces(connection, partitions, cursor) : Map.of();
         partitions
                 .states(connection)
                 .forEach(
@@ -97,10 +85,12 @@ final class CursorCommitCommand implements Runnable {
 
     /** The cursor's place in each partition that has one. */
     private Map<String, Place> presentPlaces(
-            ServerConnection connection, TopicPartitions partitions) {
+            ServerConnection connection, TopicPartitions partitions, Command.Cursor cursor) {
         Map<String, Place> places = new HashMap<>();
         for (String partition : partitions.names()) {
-            Place at = ServerConnection.await(connection.client().cursors(partition)).get(name);
+            Place at =
+                    ServerConnection.await(connection.client().cursors(partition))
+                            .get(cursor.name());
             if (at != null) {
                 places.put(partition, at);
             }
@@ -108,9 +98,9 @@ final class CursorCommitCommand implements Runnable {
         if (places.isEmpty()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
-                    topic
+                    cursor.topic()
                             + " has no cursor named "
-                            + name
+                            + cursor.name()
                             + "; list its cursors with 'walrus cursor list', or omit --back to create this one");
         }
         return places;

@@ -1,11 +1,11 @@
 package io.walrus.cli;
 
+import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code walrus cursor delete TOPIC CURSOR}. */
@@ -20,15 +20,7 @@ import picocli.CommandLine.Spec;
 final class CursorDeleteCommand implements Runnable {
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
-
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
-    private String topic;
-
-    @Parameters(index = "1", paramLabel = "CURSOR", description = "The name of the cursor.")
-    private String name;
+    @Mixin private CursorName names;
 
     @Option(
             names = "--yes",
@@ -38,16 +30,17 @@ final class CursorDeleteCommand implements Runnable {
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
-        RecordCommand.DeleteCursor delete = request(command);
+        Command.Cursor cursor = names.check(command);
+        String name = cursor.name();
         if (!isConfirmed) {
             throw new CommandLine.ParameterException(
                     command,
                     "this permanently deletes cursor %s of %s; add --yes to confirm"
-                            .formatted(name, topic));
+                            .formatted(name, names.topic()));
         }
         WalrusCommand root = WalrusCommand.rootOf(spec);
         ServerConnection connection = root.connect(command, server);
-        TopicPartitions partitions = TopicPartitions.of(connection, delete.topic());
+        TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         if (partitions.names().stream()
                 .noneMatch(
                         partition ->
@@ -56,18 +49,11 @@ final class CursorDeleteCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "%s has no cursor named %s; list its cursors with 'walrus cursor list %s'"
-                            .formatted(topic, name, topic));
+                            .formatted(names.topic(), name, names.topic()));
         }
-        connection.call(TopicPartitions.idIn(partitions.state()), delete);
+        connection.call(
+                TopicPartitions.idIn(partitions.state()),
+                new RecordCommand.DeleteCursor(cursor.topic(), name));
         root.note("OK");
-    }
-
-    private RecordCommand.DeleteCursor request(CommandLine command) {
-        try {
-            return new RecordCommand.DeleteCursor(
-                    WalrusCommand.topicOrPartition(command, topic), name);
-        } catch (IllegalArgumentException illegal) {
-            throw new CommandLine.ParameterException(command, "CURSOR: " + illegal.getMessage());
-        }
     }
 }
