@@ -3,6 +3,7 @@ package io.walrus.metadata;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Identifies the topic that stores the state of a group. Its name has the reserved form {@code
@@ -34,6 +35,22 @@ public record GroupTopic(long topicId, String group) {
     /** Returns whether the name is that of a topic that stores a group's state. */
     public static boolean isOne(String topic) {
         return of(topic).isPresent();
+    }
+
+    /** Returns the names of the topics that hold the state of a group, in order. */
+    public static Stream<String> allIn(ClusterMetadata view) {
+        return withPrefix(view, PREFIX).filter(GroupTopic::isOne);
+    }
+
+    /** Returns the names of the groups that have their state in a partition, in order. */
+    public static Stream<String> namesIn(ClusterMetadata view, long topicId) {
+        return withPrefix(view, new GroupTopic(topicId, "").name())
+                .flatMap(name -> of(name).stream())
+                .map(GroupTopic::group);
+    }
+
+    private static Stream<String> withPrefix(ClusterMetadata view, String prefix) {
+        return view.topics().subMap(prefix, prefix + Character.MAX_VALUE).keySet().stream();
     }
 
     /** Returns the name of the topic that stores the group's state. */

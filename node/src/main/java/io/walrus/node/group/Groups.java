@@ -43,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -346,7 +345,7 @@ public final class Groups {
     public void onChange(ViewChange change) {
         if (change.topics().isEmpty()) {
             terms.keySet().forEach(this::onChange);
-            allIn(change.view()).forEach(this::onChange);
+            GroupTopic.allIn(change.view()).forEach(this::onChange);
             return;
         }
         for (String name : change.topics().get()) {
@@ -361,21 +360,6 @@ public final class Groups {
     private void onChange(String own) {
         changed.add(own);
         wake(own);
-    }
-
-    private static Stream<String> allIn(ClusterMetadata view) {
-        return withPrefix(view, GroupTopic.PREFIX).filter(GroupTopic::isOne);
-    }
-
-    /** Returns the names of the groups that have their state in a partition, in order. */
-    public static Stream<String> namesIn(ClusterMetadata view, long topicId) {
-        return withPrefix(view, new GroupTopic(topicId, "").name())
-                .flatMap(name -> GroupTopic.of(name).stream())
-                .map(GroupTopic::group);
-    }
-
-    private static Stream<String> withPrefix(ClusterMetadata view, String prefix) {
-        return view.topics().subMap(prefix, prefix + Character.MAX_VALUE).keySet().stream();
     }
 
     /**

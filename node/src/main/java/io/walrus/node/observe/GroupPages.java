@@ -61,11 +61,7 @@ public final class GroupPages {
     /** Makes one pass over the partitions, of which most usually have no group. */
     private List<Group> groupsIn(Stream<TopicMetadata> partitions) {
         Map<Long, List<GroupTopic>> byId =
-                view
-                        .topics()
-                        .subMap(GroupTopic.PREFIX, GroupTopic.PREFIX + Character.MAX_VALUE)
-                        .keySet()
-                        .stream()
+                GroupTopic.allIn(view)
                         .flatMap(name -> GroupTopic.of(name).stream())
                         .collect(Collectors.groupingBy(GroupTopic::topicId));
         return partitions

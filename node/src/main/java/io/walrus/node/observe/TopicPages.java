@@ -73,8 +73,7 @@ public final class TopicPages {
 
     private CompletionStage<ObjectNode> summary(TopicMetadata topic, ObjectNode row, int max) {
         List<TopicMetadata> partitions = view.partitionsOf(topic.name());
-        String groups = new GroupTopic(topic.id(), "").name();
-        row.put("groups", view.topics().subMap(groups, groups + Character.MAX_VALUE).size());
+        row.put("groups", GroupTopic.namesIn(view, topic.id()).count());
         row.put("retention", view.retentionOf(topic).word());
         row.put("replicas", view.replicasOf(topic));
         row.put("missingReplicas", missingReplicas(partitions));

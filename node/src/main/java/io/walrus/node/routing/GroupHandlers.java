@@ -231,8 +231,8 @@ final class GroupHandlers {
         long firstId = view.topic(topic.topicName()).orElse(topic).id();
         var names = new JsonArray();
         Stream.concat(
-                        Groups.namesIn(view, topic.id()),
-                        Groups.namesIn(view, firstId)
+                        GroupTopic.namesIn(view, topic.id()),
+                        GroupTopic.namesIn(view, firstId)
                                 .filter(group -> InheritedGroups.includes(view, topic, group)))
                 .distinct()
                 .sorted()

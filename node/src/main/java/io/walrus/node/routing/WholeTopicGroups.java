@@ -7,7 +7,6 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.ConcurrencyLimit;
-import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -247,7 +246,7 @@ public final class WholeTopicGroups {
         ClusterMetadata view = metadata.view();
         List<String> names =
                 partitions.stream()
-                        .flatMap(partition -> Groups.namesIn(view, partition.id()))
+                        .flatMap(partition -> GroupTopic.namesIn(view, partition.id()))
                         .distinct()
                         .sorted()
                         .toList();
