@@ -41,8 +41,10 @@ class CommandLinePartitionsTest {
 
     private static final int PARTITIONS = 3;
 
+    /** Rebalancing is off, because a handover adds a segment and the tests count segments. */
     @RegisterExtension
-    private static final WalrusExtension WALRUS = WalrusExtension.nodes(3).withKafka();
+    private static final WalrusExtension WALRUS =
+            WalrusExtension.nodes(3).withKafka().with(draft -> draft.rebalanceRate = 0);
 
     @TempDir private Path dir;
 
