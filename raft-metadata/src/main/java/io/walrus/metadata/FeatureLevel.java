@@ -28,6 +28,8 @@ import java.util.concurrent.CompletionStage;
  * {@linkplain SegmentMetadata#isUnused() unused} segments.</td></tr>
  * <tr><td>8</td><td>Zones and other {@link NodeTraits}, the removal of surplus replicas, the deletion of named cursors, and restores
  * from a backup.</td></tr>
+ * <tr><td>9</td><td>Segments that an operator has given up, and restores into a cluster that is in
+ * use.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -65,8 +67,11 @@ public final class FeatureLevel {
     /** Zones, the deletion of named cursors, and restores from a backup. */
     public static final int OPERATIONS = 8;
 
+    /** Losses that an operator has accepted, and restores into a cluster that is in use. */
+    public static final int RECOVERY = 9;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 8;
+    public static final int NEWEST = 9;
 
     private FeatureLevel() {}
 
