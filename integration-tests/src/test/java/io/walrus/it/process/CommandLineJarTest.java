@@ -165,7 +165,7 @@ class CommandLineJarTest {
     @Test
     void helpAndVersionGoToStandardOutput() {
         assertThat(walrus("--help").out()).contains("put").contains("node").contains("demo");
-        assertThat(walrus("--version").out()).contains("0.2.0");
+        assertThat(walrus("--version").out()).contains("0.3.0");
         assertThat(walrus("put", "--help").out()).contains("--file");
     }
 }
