@@ -52,6 +52,7 @@ final class PublicApi {
                     "io.walrus.protocol.GroupCommand$OfSettings",
                     "io.walrus.protocol.Refusal",
                     "io.walrus.metadata.MetadataCommand",
+                    "io.walrus.metadata.MetadataCommand$OfLaterLevels",
                     "io.walrus.metadata.OperationsCommand",
                     "io.walrus.protocol.BackupCommand",
                     "io.walrus.protocol.RecordCommand",

@@ -6,19 +6,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
- * The released versions, oldest first, each named after its commit. The files in {@code
- * released/COMMIT} describe what a release added to the earlier ones.
+ * The released versions, oldest first. The first two share a version number, so they are named
+ * after their commits. The files in {@code released/COMMIT} describe what a release added to the
+ * earlier ones.
  */
 public enum Release {
-    B1F7DEC,
-    EE2936D;
+    B1F7DEC("b1f7dec"),
+    EE2936D("ee2936d"),
+    V0_2_0("0abdb27");
+
+    private final String commit;
+
+    Release(String commit) {
+        this.commit = commit;
+    }
 
     /** Returns the abbreviated hash of the released commit. */
     public String commit() {
-        return name().toLowerCase(Locale.ROOT);
+        return commit;
     }
 
     /** Returns the path of one of this release's files, such as {@code wire.txt}. */
