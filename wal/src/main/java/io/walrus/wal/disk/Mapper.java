@@ -12,21 +12,29 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps files so that they can be unmapped without a garbage collection. Java 22 and later have
- * arenas for that. Earlier versions only have {@code sun.misc.Unsafe}, which prints a warning from
- * Java 24 on. Both are called by reflection, because the library is compiled for Java 17.
+ * Maps files so that they can be unmapped without a garbage collection. Java 25 and later use an
+ * arena for that. Earlier versions use {@code sun.misc.Unsafe}, which prints a warning from Java 24
+ * on. Both are called by reflection, because the library is compiled for Java 17.
  */
 abstract class Mapper {
 
-    private static final int FIRST_JAVA_WITH_ARENAS = 22;
+    /**
+     * Arenas exist since Java 22, but until Java 25 the checksums and codecs of {@code
+     * java.util.zip} throw an exception for a buffer of a shared arena (JDK-8357145).
+     */
+    private static final int FIRST_JAVA_WITH_USABLE_ARENAS = 25;
 
     /** A mapping and the action that ends it. */
     record Mapping(ByteBuffer bytes, Runnable unmap) {}
 
     /** Returns the mapper for this JVM, or nothing if the JVM cannot unmap files. */
     static Optional<Mapper> find() {
+        return find(Runtime.version().feature());
+    }
+
+    static Optional<Mapper> find(int javaVersion) {
         try {
-            boolean hasArenas = Runtime.version().feature() >= FIRST_JAVA_WITH_ARENAS;
+            boolean hasArenas = javaVersion >= FIRST_JAVA_WITH_USABLE_ARENAS;
             return Optional.of(hasArenas ? new WithArena() : new WithUnsafe());
         } catch (ReflectiveOperationException | RuntimeException unavailable) {
             return Optional.empty();
@@ -97,6 +105,8 @@ abstract class Mapper {
             instance.setAccessible(true);
             unsafe = instance.get(null);
             invokeCleaner = type.getMethod("invokeCleaner", ByteBuffer.class);
+            // Java 23 and 24 can be told to deny the call. Find that out before anything is mapped.
+            invokeCleaner.invoke(unsafe, ByteBuffer.allocateDirect(1));
         }
 
         @Override
