@@ -106,7 +106,7 @@ public final class Wal implements Closeable {
 
     /** Appends one entry from a byte array. See {@link #append(String, ByteBuffer)}. */
     public long append(String topic, byte[] payload) {
-        return append(appendable(topic, payload.length), entry.get().holding(payload));
+        return append(engine.appendable(topic, payload.length), entry.get().holding(payload));
     }
 
     /**
@@ -125,7 +125,7 @@ public final class Wal implements Closeable {
      *     FAILED} if it may have been appended
      */
     public long append(String topic, ByteBuffer payload) {
-        return append(appendable(topic, payload.remaining()), entry.get().holding(payload));
+        return append(engine.appendable(topic, payload.remaining()), entry.get().holding(payload));
     }
 
     private static long append(Stream stream, FrameBody.One body) {
@@ -171,7 +171,7 @@ public final class Wal implements Closeable {
      *     was appended, and otherwise as for {@link #append(String, ByteBuffer)}
      */
     public CompletionStage<Long> appendAsync(String topic, ByteBuffer payload) {
-        Stream stream = appendable(topic, payload.remaining());
+        Stream stream = engine.appendable(topic, payload.remaining());
         FrameBody.One body = entry.get().holding(payload);
         try {
             return stream.appendAsync(body);
@@ -186,7 +186,7 @@ public final class Wal implements Closeable {
      * #appendAsync(String, ByteBuffer)}.
      */
     public CompletionStage<Long> appendBatchAsync(String topic, List<ByteBuffer> payloads) {
-        return appendAsync(topic, engine.batches().of(payloads));
+        return engine.appendAsync(topic, engine.batches().of(payloads));
     }
 
     /**
@@ -204,7 +204,7 @@ public final class Wal implements Closeable {
      */
     public CompletionStage<Long> appendBatchAsync(
             String topic, List<ByteBuffer> payloads, Instant appendedAt) {
-        return appendAsync(topic, engine.batches().of(payloads, appendedAt));
+        return engine.appendAsync(topic, engine.batches().of(payloads, appendedAt));
     }
 
     /**
@@ -227,17 +227,6 @@ public final class Wal implements Closeable {
         return engine.batches().isPreparedFor(batch)
                 ? Optional.ofNullable(stream.appendAsyncAtOnce(batch))
                 : Optional.empty();
-    }
-
-    private CompletionStage<Long> appendAsync(String topic, FrameBody.Batch batch) {
-        Stream stream = engine.streamOrNew(topic);
-        engine.batches().prepareFor(batch);
-        return stream.appendAsync(batch);
-    }
-
-    private Stream appendable(String topic, int payloadBytes) {
-        engine.batches().requireFits(payloadBytes);
-        return engine.streamOrNew(topic);
     }
 
     /**
@@ -563,6 +552,16 @@ public final class Wal implements Closeable {
     /** Closes the files that were not used since the previous call. They reopen when needed. */
     public void closeIdleFiles() {
         engine.fileLimits().closeIdleFiles();
+    }
+
+    /**
+     * Tests the disk: waits for the syncs in progress, then writes and frees this many bytes if at
+     * least twice as many are free. The stage does not complete while the disk hangs.
+     *
+     * @return the free space in bytes; fails with {@code FULL}, {@code IO} or {@code STOPPED}
+     */
+    public CompletionStage<Long> probe(long bytes) {
+        return engine.probe().run(bytes);
     }
 
     /** Returns what recovery found when the log was opened. This also works on a closed log. */

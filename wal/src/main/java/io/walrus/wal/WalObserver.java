@@ -50,4 +50,7 @@ public interface WalObserver {
      * @param endOffset the final end offset of the topic
      */
     default void sealed(String topic, long endOffset) {}
+
+    /** Called when a topic has been deleted. */
+    default void deleted(String topic) {}
 }

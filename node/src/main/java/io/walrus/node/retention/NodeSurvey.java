@@ -6,15 +6,19 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -27,6 +31,7 @@ public final class NodeSurvey {
     private static final String WALL = "clock_millis";
     private static final String STEADY = "steady_clock_millis";
     private static final String FULL = "disk_full";
+    private static final String FAULT = "write_fault";
     private static final String STORED = "stored_bytes";
     private static final String FREE = "disk_free_bytes";
     private static final String TOTAL = "disk_total_bytes";
@@ -44,10 +49,12 @@ public final class NodeSurvey {
     private final ClusterClock clock;
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
-    private final Set<Integer> fullDisks = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, WriteFault> otherFaults = new ConcurrentHashMap<>();
     private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
     private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
+    private final AtomicBoolean isMeasuring = new AtomicBoolean();
+    private volatile Set<Integer> drainingAtLastTick = Set.of();
 
     /** The version of the metadata, and the time, at the last measurement. Guarded by this. */
     private long measuredVersion = -1;
@@ -73,6 +80,7 @@ public final class NodeSurvey {
         this.liveNodes = liveNodes;
         this.clock = clock;
         clock.confirmBy(this::knowsTheTime);
+        store.disk().onChange(ticker::request);
     }
 
     public ClusterClock clock() {
@@ -89,7 +97,8 @@ public final class NodeSurvey {
                                 STEADY,
                                 clock.steadyMillis(),
                                 FULL,
-                                fullDisks.contains(self)));
+                                fullDisks().contains(self)));
+        store.writeFault().ifPresent(fault -> report.put(FAULT, fault.label()));
         DiskUsage disk = disks.get(self);
         if (disk != null) {
             report.putAll(
@@ -116,41 +125,65 @@ public final class NodeSurvey {
                 > members.size() / 2;
     }
 
-    Set<Integer> fullDisks() {
-        return Set.copyOf(fullDisks);
+    /**
+     * Returns why members cannot write: this node as of now, and the others as of their last
+     * answer. Earlier releases report only a full disk.
+     */
+    public SortedMap<Integer, WriteFault> writeFaults() {
+        var faults = new TreeMap<>(otherFaults);
+        store.writeFault().ifPresent(fault -> faults.put(self, fault));
+        return faults;
     }
 
-    /** Asks every live node again. Completes when this node's own disk has been checked. */
+    Set<Integer> fullDisks() {
+        SortedMap<Integer, WriteFault> faults = writeFaults();
+        faults.values().removeIf(fault -> fault != WriteFault.DISK_FULL);
+        return faults.keySet();
+    }
+
+    /**
+     * Asks every live or draining node again. Completes when this node's own disk has been checked.
+     */
     public CompletionStage<Void> refresh() {
         Set<Integer> members = metadata.view().nodes().keySet();
         clock.keepOnly(members);
         answered.retainAll(members);
-        fullDisks.retainAll(members);
+        otherFaults.keySet().retainAll(members);
         disks.keySet().retainAll(members);
         askOthers(node -> true);
-        return checkDisk();
+        measureDisk();
+        return store.disk().check();
     }
 
-    /** Runs while a member has never answered, or a disk is full. */
+    /** Runs while a member has never answered, or cannot write. */
     public Ticker ticker() {
         return ticker;
     }
 
     private boolean askAgain() {
+        ClusterMetadata view = metadata.view();
+        Set<Integer> faulty = writeFaults().keySet();
+        // A node that has begun to drain may have done so because it cannot write.
+        Predicate<Integer> isNewlyDraining =
+                node -> view.isDraining(node) && !drainingAtLastTick.contains(node);
         Predicate<Integer> isDue =
-                node -> (node != self && !answered.contains(node)) || fullDisks.contains(node);
-        askOthers(isDue);
-        if (fullDisks.contains(self) || !disks.containsKey(self)) {
-            checkDisk();
+                node -> (node != self && !answered.contains(node)) || faulty.contains(node);
+        askOthers(isDue.or(isNewlyDraining));
+        drainingAtLastTick = view.draining();
+        if (fullDisks().contains(self) || !disks.containsKey(self)) {
+            measureDisk();
         }
-        return metadata.view().nodes().keySet().stream().anyMatch(isDue);
+        return view.nodes().keySet().stream().anyMatch(isDue);
     }
 
-    private CompletionStage<Void> checkDisk() {
-        if (isMeasurementDue()) {
-            var unused = store.onWorker(ownDisk).thenAccept(disk -> disks.put(self, disk));
+    /** One measurement at a time, since a disk that hangs would block a worker for each. */
+    private void measureDisk() {
+        if (isMeasurementDue() && isMeasuring.compareAndSet(false, true)) {
+            var unused =
+                    store.onWorker(ownDisk)
+                            .thenAccept(disk -> disks.put(self, disk))
+                            .whenComplete((before, failure) -> isMeasuring.set(false));
         }
-        return store.isDiskFull().thenAccept(isFull -> setFull(self, isFull));
     }
 
     private synchronized boolean isMeasurementDue() {
@@ -172,8 +205,8 @@ public final class NodeSurvey {
             if (id == self || !isDue.test(id)) {
                 continue;
             }
-            if (!liveNodes.get().contains(id)) {
-                fullDisks.remove(id);
+            if (!liveNodes.get().contains(id) && !metadata.view().isDraining(id)) {
+                otherFaults.remove(id);
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
                 peers.metrics(node)
@@ -191,7 +224,7 @@ public final class NodeSurvey {
         long roundTripMillis = clock.monotonicMillis() - sentMillis;
         if (!(reply instanceof Reply.Json json)
                 || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
-            fullDisks.remove(node);
+            otherFaults.remove(node);
             return;
         }
         var metrics = new JsonObject(json.text());
@@ -210,16 +243,19 @@ public final class NodeSurvey {
                             metrics.getLong(FREE),
                             metrics.getLong(TOTAL)));
         }
-        setFull(node, metrics.getBoolean(FULL, false));
+        faultIn(metrics)
+                .ifPresentOrElse(
+                        fault -> {
+                            otherFaults.put(node, fault);
+                            ticker.request();
+                        },
+                        () -> otherFaults.remove(node));
         answered.add(node);
     }
 
-    private void setFull(int node, boolean isFull) {
-        if (isFull) {
-            fullDisks.add(node);
-            ticker.request();
-        } else {
-            fullDisks.remove(node);
-        }
+    private static Optional<WriteFault> faultIn(JsonObject metrics) {
+        return metrics.getBoolean(FULL, false)
+                ? Optional.of(WriteFault.DISK_FULL)
+                : WriteFault.labelled(metrics.getString(FAULT, ""));
     }
 }

@@ -4,30 +4,45 @@ import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalObserver;
 import java.util.function.LongConsumer;
 
-/** Forwards events of the log engine to the observer of the store, and counts what is written. */
+/** Forwards events of the log engine to the store's observer and disk watch, and counts bytes. */
 final class ObservedEngine implements WalObserver {
 
     private final StorageObserver observer;
+    private final DiskWatch disk;
     private final LongConsumer writtenBytes;
 
-    ObservedEngine(StorageObserver observer, LongConsumer writtenBytes) {
+    ObservedEngine(StorageObserver observer, DiskWatch disk, LongConsumer writtenBytes) {
+        this.disk = disk;
         this.observer = observer;
         this.writtenBytes = writtenBytes;
     }
 
     @Override
     public void appended(String topic, int entries, long bytes) {
+        disk.writing();
         writtenBytes.accept(bytes);
     }
 
     @Override
     public void synced(long nanos) {
+        disk.progressed();
         observer.synced(nanos);
+    }
+
+    @Override
+    public void deleted(String topic) {
+        disk.progressed();
+    }
+
+    @Override
+    public void full(String topic) {
+        disk.refused();
     }
 
     @Override
     public void failed(Throwable cause) {
         OutOfMemory.check(cause);
+        disk.failed();
         observer.failed(cause);
     }
 }

@@ -58,6 +58,7 @@ public final class SegmentStore {
     private final StorageObserver observer;
     private final Scheduler scheduler;
     private final ClusterClock clock;
+    private final DiskWatch disk;
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
 
     private final WriterHistory history = new WriterHistory();
@@ -90,6 +91,7 @@ public final class SegmentStore {
         this.options = options;
         this.scheduler = scheduler;
         this.clock = new ClusterClock(scheduler);
+        this.disk = new DiskWatch(scheduler, bytes -> wal.probe(bytes));
         this.gate = gate.observed(observer);
         this.lease = gate;
         this.whenFull = whenFull;
@@ -142,7 +144,7 @@ public final class SegmentStore {
                                 .fsync(options.fsync())
                                 .backend(options.backend())
                                 .reserve(CURSOR_RESERVE_BYTES, SegmentStreams.CURSOR_PREFIX)
-                                .observer(new ObservedEngine(observer, written))
+                                .observer(new ObservedEngine(observer, disk, written))
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
 
@@ -166,6 +168,7 @@ public final class SegmentStore {
 
     /** Stops all writers, waits for what is in flight, closes the engine; blocks. */
     void close() {
+        disk.stop();
         if (wal == null) {
             return;
         }
@@ -219,9 +222,13 @@ public final class SegmentStore {
                         .exceptionally(failure -> Optional.empty());
     }
 
-    /** Whether the disk has too little space left for the log to grow. */
-    public CompletionStage<Boolean> isDiskFull() {
-        return onWorker(() -> StorageFailures.isDiskFull(options.dir()));
+    /** Why this node cannot write now; empty if it can. */
+    public Optional<WriteFault> writeFault() {
+        return disk.fault();
+    }
+
+    public DiskWatch disk() {
+        return disk;
     }
 
     /**
@@ -364,6 +371,7 @@ public final class SegmentStore {
             Consumer<AppendOutcome> whenDone) {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
+            disk.writing();
             return writer.offer(
                     new QueuedAppend(request, earlier, pipeline, whenDone, observer, scheduler));
         }
@@ -400,10 +408,7 @@ public final class SegmentStore {
                                 }));
     }
 
-    /**
-     * Stops the segment's writer, if it has one here. Its appends in flight get their outcome
-     * later.
-     */
+    /** Stops the segment's writer, if any. Its appends in flight get their outcome later. */
     public void stopWriting(StoredSegment segment) {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {

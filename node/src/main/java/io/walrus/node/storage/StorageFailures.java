@@ -2,8 +2,6 @@ package io.walrus.node.storage;
 
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalException;
-import java.io.File;
-import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -12,22 +10,15 @@ import java.util.concurrent.CompletionException;
  */
 final class StorageFailures {
 
-    /** The log refuses appends with about this much left, because it keeps a reserve. */
-    private static final long FULL_BELOW_BYTES = 8 << 20;
-
     private StorageFailures() {}
-
-    /** Whether appends are refused for lack of space, or are about to be. May block. */
-    static boolean isDiskFull(Path dir) {
-        File file = dir.toFile();
-        return file.getTotalSpace() > 0 && file.getUsableSpace() < FULL_BELOW_BYTES;
-    }
 
     /** Whether stored bytes have changed; null is no failure. */
     static boolean isDamage(Throwable failure) {
-        return failure != null
-                && causeOf(failure) instanceof WalException refused
-                && refused.kind() == WalException.Kind.DAMAGED;
+        return failure != null && is(WalException.Kind.DAMAGED, failure);
+    }
+
+    static boolean is(WalException.Kind kind, Throwable failure) {
+        return causeOf(failure) instanceof WalException refused && refused.kind() == kind;
     }
 
     private static Throwable causeOf(Throwable failure) {

@@ -30,6 +30,7 @@ import io.walrus.wal.health.FailureMark;
 import io.walrus.wal.health.LogHealth;
 import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.stream.DirtyFiles;
+import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.FutureCompleter;
 import io.walrus.wal.stream.InFlightLimit;
 import io.walrus.wal.stream.LogClock;
@@ -46,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -95,6 +97,7 @@ public final class Engine {
     private final StreamCursors streamCursors = new StreamCursors(this);
     private final RecoveryReport recovery;
     private final FileLimits fileLimits;
+    private final DiskProbe probe;
 
     /** Held shared while waiting for engine threads, exclusively to close the log. */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
@@ -124,8 +127,8 @@ public final class Engine {
         this.completer = new FutureCompleter(health, inFlight, runtime);
         var openFiles = new FileHandleCache(options.openFilesMax(), options.observer());
         this.dirty = new DirtyFiles(openFiles);
-        this.syncer =
-                new Syncer(disk, dirty, options.observer(), new Records(), openFiles, runtime);
+        var records = new CatalogAndCursors(this);
+        this.syncer = new Syncer(disk, dirty, options.observer(), records, openFiles, runtime);
         this.flusher = new Flusher(health, syncer, completer, options.fsync(), runtime);
         openFiles.syncBy(() -> flusher.soon(flusher::syncAll));
         long recoveryStartNanos = runtime.nanoTime();
@@ -191,6 +194,7 @@ public final class Engine {
         }
         this.recovery = left.report(streams.size(), runtime.nanoTime() - recoveryStartNanos);
         this.fileLimits = new FileLimits(this, openFiles, services.files().mappingLimit());
+        this.probe = new DiskProbe(this, runtime.pool("probe", 1));
     }
 
     /** Opens the log, or creates a new one. */
@@ -247,36 +251,6 @@ public final class Engine {
         return new Journal(disk, journalDir, runtime::nextSalt, lastSequence, options.fileBytes());
     }
 
-    /** The log's own files, for the syncer. */
-    private final class Records implements Syncer.LogRecords {
-
-        @Override
-        public void forceCatalog() {
-            catalog.force();
-        }
-
-        @Override
-        public void forceCursors() {
-            cursorsDirty.set(false);
-            cursors.force();
-        }
-
-        @Override
-        public boolean isCatalogDirty() {
-            return catalog.isDirty();
-        }
-
-        @Override
-        public boolean areCursorsDirty() {
-            return cursorsDirty.get();
-        }
-
-        @Override
-        public List<Stream> sharedLogs() {
-            return sharedLogs.streams();
-        }
-    }
-
     private Committer committer(EngineRuntime runtime) {
         var maintenance = new JournalMaintenance(journal, syncer, health, journalMaker, flusher);
         return new Committer(
@@ -318,6 +292,18 @@ public final class Engine {
         whileOpen(() -> made[0] = streams.computeIfAbsent(topic, this::create));
         flusher.written();
         return made[0];
+    }
+
+    /** As {@link #streamOrNew}, after checking the size of the entry. */
+    public Stream appendable(String topic, int payloadBytes) {
+        batches.requireFits(payloadBytes);
+        return streamOrNew(topic);
+    }
+
+    public CompletionStage<Long> appendAsync(String topic, FrameBody.Batch batch) {
+        Stream stream = streamOrNew(topic);
+        batches.prepareFor(batch);
+        return stream.appendAsync(batch);
     }
 
     private Stream create(String name) {
@@ -440,6 +426,7 @@ public final class Engine {
         }
         boolean heardBefore = health.isReported();
         streams.values().forEach(stream -> stream.locked(() -> {}));
+        probe.close();
         cleaner.close();
         if (committer != null) {
             committer.close();
@@ -560,6 +547,10 @@ public final class Engine {
 
     public FileLimits fileLimits() {
         return fileLimits;
+    }
+
+    public DiskProbe probe() {
+        return probe;
     }
 
     SharedLogCleaner cleaner() {

@@ -271,6 +271,7 @@ public final class StreamLifecycle {
             stream.markRemoved();
             engine.streamCursors().forget(stream);
             removeFiles(stream);
+            engine.options().observer().deleted(stream.name());
         }
         if (!removed.isEmpty()) {
             afterRemoval(removed);

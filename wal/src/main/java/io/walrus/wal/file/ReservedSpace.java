@@ -73,20 +73,37 @@ public final class ReservedSpace {
     public void requireWhole() {
         if (keptBytes < wantedBytes) {
             try {
-                fill();
+                fillTo(wantedBytes);
             } catch (IOException refused) {
                 throw DiskErrors.of("reserve space for cursors", path, refused);
             }
         }
     }
 
-    private synchronized void fill() throws IOException {
+    /**
+     * Grows the reserve by this much and shrinks it again. Unlike the reported free space, this
+     * also reveals a quota or a read-only file system.
+     *
+     * @throws WalException FULL or IO if the disk refuses
+     */
+    public synchronized void tryToGrow(long bytes) {
+        long wanted = wantedBytes;
+        try {
+            fillTo(wanted + bytes);
+        } catch (IOException refused) {
+            throw DiskErrors.of("test the disk", path, refused);
+        } finally {
+            cutTo(wanted);
+        }
+    }
+
+    private synchronized void fillTo(long bytes) throws IOException {
         disk.createDirectories(path.getParent());
         try (DiskFile file = disk.exists(path) ? disk.open(path) : disk.create(path)) {
             try {
-                FileFactory.fill(file, keptBytes, wantedBytes);
+                FileFactory.fill(file, keptBytes, bytes);
             } finally {
-                keptBytes = Math.min(wantedBytes, file.size());
+                keptBytes = Math.min(bytes, file.size());
             }
         }
     }

@@ -1,0 +1,66 @@
+package io.walrus.wal.engine;
+
+import io.walrus.wal.health.DiskErrors;
+import io.walrus.wal.thread.EnginePool;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Tests whether the log could write now. A probe has its own thread, so it waits only for the disk
+ * and for the threads that sync. It adds no sync of its own.
+ */
+public final class DiskProbe {
+
+    private final Engine engine;
+    private final EnginePool thread;
+
+    DiskProbe(Engine engine, EnginePool thread) {
+        this.engine = engine;
+        this.thread = thread;
+    }
+
+    /** See {@link io.walrus.wal.Wal#probe}. */
+    public CompletionStage<Long> run(long bytes) {
+        if (bytes < 0) {
+            throw new IllegalArgumentException("expected at least 0 bytes, got " + bytes);
+        }
+        engine.health().requireOpen();
+        try {
+            return CompletableFuture.supplyAsync(() -> probe(bytes), thread);
+        } catch (RejectedExecutionException closing) {
+            engine.health().requireOpen();
+            throw closing;
+        }
+    }
+
+    private long probe(long bytes) {
+        engine.whileOpen(
+                () -> {
+                    if (engine.isEach()) {
+                        engine.awaitAcks();
+                    }
+                    engine.flusher().call(() -> {});
+                    // The last free space is left to those who need it.
+                    if (bytes > 0 && bytes <= freeBytes() / 2) {
+                        engine.reserve().tryToGrow(bytes);
+                    }
+                });
+        return freeBytes();
+    }
+
+    private long freeBytes() {
+        Path dir = engine.options().directory();
+        try {
+            return engine.disk().availableBytes(dir);
+        } catch (IOException refused) {
+            throw DiskErrors.of("measure the free space", dir, refused);
+        }
+    }
+
+    void close() {
+        thread.close();
+    }
+}
