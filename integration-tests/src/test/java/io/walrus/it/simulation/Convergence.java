@@ -68,6 +68,9 @@ final class Convergence {
             if (stuck.isPresent()) {
                 return Optional.of("node " + machine.id + " has not answered " + stuck.get());
             }
+            if (!node.get().store().replicas().cursors().damaged().isEmpty()) {
+                return Optional.of("node " + machine.id + " has a damaged cursor log");
+            }
             if (!node.get().plane().stalls().isEmpty()
                     || !node.get().store().replicas().damaged().isEmpty()) {
                 return Optional.of(

@@ -273,7 +273,7 @@ final class ScriptedFaultsTest {
                 });
     }
 
-    private static void flip(Machine machine, String entry) {
+    static void flip(Machine machine, String entry) {
         machine.disk()
                 .files(file -> file.startsWith(Machine.LOG.resolve("streams")))
                 .forEach(

@@ -243,6 +243,8 @@ public final class DataPlane {
                                 replication,
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover),
+                                new CursorRepair(
+                                        metadata, store.replicas().cursors(), groupNode::ask),
                                 rebalancer),
                         new Maintenance.Requests(
                                 appends,

@@ -51,6 +51,7 @@ public final class Maintenance {
             Replication replication,
             ReplicaMonitor monitor,
             UnreplicatedSegments unreplicated,
+            CursorRepair cursors,
             Rebalancer rebalancer) {}
 
     /** The parts in which requests wait. */
@@ -125,6 +126,7 @@ public final class Maintenance {
 
         slowTicks.add(segments.retention().surveyTicker());
         slowTicks.add(stalls.ticker());
+        slowTicks.add(copies.cursors().ticker());
 
         monitors.add(always(this::checkDue));
     }
@@ -142,6 +144,7 @@ public final class Maintenance {
         isStarted = true;
         segments.retention().surveyTicker().tick();
         onChange(ViewChange.whole(metadata.view()));
+        copies.cursors().checkAll();
     }
 
     /**
@@ -255,6 +258,7 @@ public final class Maintenance {
         requests.groups().stop();
         monitors.forEach(Ticker::stop);
         copies.rebalancer().stop();
+        copies.cursors().stop();
         copies.replication().stop();
     }
 }

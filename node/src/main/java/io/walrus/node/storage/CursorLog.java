@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * one replica. A leader may have told only this node of a place before it failed, and handed
  * nothing out: so a place counts in its own term only, and the next term may begin before it.
  *
- * <p>The first move creates the log. If the log is damaged, the last readable place counts, and the
- * next move starts a new log.
+ * <p>The first move creates the log. If the log is damaged, the last readable place counts until a
+ * move or a {@link #repair} has started a new log.
  *
  * <p>The lock orders the writes, and may be held while the disk works. Reading the place and
  * completing a write do not take it.
@@ -66,8 +66,13 @@ final class CursorLog {
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** A damaged stream takes no more entries. */
+    /** A damaged stream takes no more entries, so the next write replaces it. */
+    private volatile boolean isBroken;
+
+    /** Set by damage at the start, and cleared once a new place is stored. */
     private volatile boolean isDamaged;
+
+    private volatile Runnable whenBroken = () -> {};
 
     private final AtomicReference<Mark> stored;
 
@@ -78,6 +83,7 @@ final class CursorLog {
 
     private CursorLog(Wal wal, Executor workers, String stream, Mark stored, boolean isDamaged) {
         this.isDamaged = isDamaged;
+        this.isBroken = isDamaged;
         this.wal = wal;
         this.truncation = new SerialTask(() -> CompletableFuture.runAsync(this::truncate, workers));
         this.stream = stream;
@@ -104,7 +110,7 @@ final class CursorLog {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "the shared cursor of {0} is damaged on this node; its last readable position is {1}."
-                            + " If no other replica has a later one, entries after it may be delivered again. Check the disk",
+                            + " It will be repaired, but if no other replica has a later position, entries may be delivered again. Check the disk",
                     topic,
                     stored.place());
         }
@@ -141,6 +147,32 @@ final class CursorLog {
     /** Whether later places than {@link #place()} may have been lost. */
     boolean isDamaged() {
         return isDamaged;
+    }
+
+    /** Whether the log is damaged on disk, even if {@link #place()} is still right. */
+    boolean needsRepair() {
+        return isDamaged || isBroken;
+    }
+
+    /** Sets the listener that is called when a write finds the log damaged. */
+    void whenBroken(Runnable listener) {
+        whenBroken = listener;
+    }
+
+    /**
+     * Starts a new log if this one needs repair. May block.
+     *
+     * @param place where the leader of that term has the cursor; a later place is kept
+     */
+    CompletionStage<Void> repair(int term, CursorPosition place) {
+        lock.lock();
+        try {
+            forgetFailedWrite();
+            var mark = new Mark(term, place);
+            return needsRepair() ? append(written.isBefore(mark) ? mark : written) : lastWrite;
+        } finally {
+            lock.unlock();
+        }
     }
 
     CursorPosition place() {
@@ -199,12 +231,13 @@ final class CursorLog {
         try {
             forgetFailedWrite();
             var mark = new Mark(term, next);
-            return isDamaged || !written.isBefore(mark) || !wal.exists(stream)
+            return isBroken || !written.isBefore(mark) || !wal.exists(stream)
                     ? null
                     : wal.tryAppendBatchAsync(stream, List.of(bytesOf(mark)), Instant.EPOCH)
                             .map(appended -> track(mark, appended))
                             .orElse(null);
         } catch (RuntimeException | Error refused) {
+            noteDamage(refused);
             return CompletableFuture.failedStage(refused);
         } finally {
             lock.unlock();
@@ -228,19 +261,35 @@ final class CursorLog {
                                     + mark.place()
                                     + " was requested"));
         }
-        if (mark.equals(written)) {
-            return lastWrite;
-        }
-        if (isDamaged && wal.exists(stream)) {
+        return mark.equals(written) ? lastWrite : append(mark);
+    }
+
+    private CompletionStage<Void> append(Mark mark) {
+        if (isBroken && wal.exists(stream)) {
             wal.delete(stream);
         }
-        isDamaged = false;
-        return track(mark, wal.appendAsync(stream, bytesOf(mark)));
+        isBroken = false;
+        try {
+            return track(mark, wal.appendAsync(stream, bytesOf(mark)));
+        } catch (WalException refused) {
+            noteDamage(refused);
+            throw refused;
+        }
+    }
+
+    private void noteDamage(@Nullable Throwable failure) {
+        if (StorageFailures.isDamage(failure)) {
+            isBroken = true;
+            whenBroken.run();
+        }
     }
 
     private CompletionStage<Void> track(Mark mark, CompletionStage<Long> appended) {
         written = mark;
-        lastWrite = appended.thenAccept(at -> stored(mark, at)).toCompletableFuture();
+        lastWrite =
+                appended.whenComplete((at, failure) -> noteDamage(failure))
+                        .thenAccept(at -> stored(mark, at))
+                        .toCompletableFuture();
         return lastWrite;
     }
 
@@ -256,6 +305,7 @@ final class CursorLog {
 
     private void stored(Mark mark, long offset) {
         stored.accumulateAndGet(mark, (before, now) -> before.isBefore(now) ? now : before);
+        isDamaged = false;
         if (offset % PLACES_KEPT_MAX == PLACES_KEPT_MAX - 1) {
             firstNeeded = offset;
             truncation.request();
@@ -267,6 +317,7 @@ final class CursorLog {
         try {
             wal.truncateBefore(stream, firstNeeded);
         } catch (WalException refused) {
+            noteDamage(refused);
             LOG.log(
                     System.Logger.Level.WARNING,
                     "could not remove old cursor positions from {0} and will try again later: {1}",

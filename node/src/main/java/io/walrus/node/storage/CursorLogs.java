@@ -2,7 +2,11 @@ package io.walrus.node.storage;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.wal.Wal;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,11 +18,16 @@ import org.jspecify.annotations.Nullable;
  * The cursor logs of this node's topics. Work that needs only memory runs on the calling thread,
  * and the rest on a storage worker. Thread-safe.
  */
-final class CursorLogs {
+public final class CursorLogs {
 
     private final Wal wal;
     private final Executor workers;
     private final Map<StoredTopic, CursorLog> open = new ConcurrentHashMap<>();
+
+    /** The topics whose log was found damaged, some of which may have been repaired since. */
+    private final Set<StoredTopic> suspects = ConcurrentHashMap.newKeySet();
+
+    private volatile Runnable whenDamaged = () -> {};
 
     CursorLogs(Wal wal, Executor workers) {
         this.wal = wal;
@@ -27,7 +36,65 @@ final class CursorLogs {
 
     /** Returns a topic's log. The first call may block while it reads the last position. */
     CursorLog of(StoredTopic topic) {
-        return open.computeIfAbsent(topic, one -> CursorLog.open(wal, workers, one));
+        CursorLog known = open.get(topic);
+        if (known != null) {
+            return known;
+        }
+        CursorLog log = open.computeIfAbsent(topic, one -> CursorLog.open(wal, workers, one));
+        log.whenBroken(() -> suspect(topic));
+        if (log.needsRepair()) {
+            suspect(topic);
+        }
+        return log;
+    }
+
+    private void suspect(StoredTopic topic) {
+        suspects.add(topic);
+        whenDamaged.run();
+    }
+
+    /** Sets the listener that is called when damage is found. It must not block. */
+    public void whenDamaged(Runnable listener) {
+        whenDamaged = listener;
+    }
+
+    /** Lists the topics that have a cursor log on this node. */
+    public CompletionStage<List<StoredTopic>> stored() {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        wal.topics().stream()
+                                .filter(stream -> stream.startsWith(SegmentStreams.CURSOR_PREFIX))
+                                .flatMap(stream -> SegmentStreams.topicOf(stream).stream())
+                                .toList(),
+                workers);
+    }
+
+    /** Reads a topic's last position, unless that has been done, and so finds damage to it. */
+    public CompletionStage<?> check(StoredTopic topic) {
+        return read(topic, CursorLog::place);
+    }
+
+    /** Returns the topics whose log is known to need repair, in the order of their ids. */
+    public List<StoredTopic> damaged() {
+        return suspects.stream()
+                .filter(
+                        topic ->
+                                Optional.ofNullable(open.get(topic))
+                                        .filter(CursorLog::needsRepair)
+                                        .isPresent())
+                .sorted(Comparator.comparingLong(StoredTopic::id))
+                .toList();
+    }
+
+    /**
+     * Replaces a damaged log.
+     *
+     * @param term the open segment, or 0 in a cluster that does not use replication
+     * @param place the position according to that segment's leader
+     */
+    public CompletionStage<Void> repair(StoredTopic topic, int term, CursorPosition place) {
+        return CompletableFuture.supplyAsync(() -> of(topic).repair(term, place), workers)
+                .thenCompose(stored -> stored);
     }
 
     /** Reads a position from a topic's log; the start if the cursor has never moved here. */
@@ -63,5 +130,6 @@ final class CursorLogs {
 
     void forget(StoredTopic topic) {
         open.remove(topic);
+        suspects.remove(topic);
     }
 }

@@ -60,6 +60,11 @@ public final class ReplicaStore {
         return producers;
     }
 
+    /** The logs of the shared cursors on this node. */
+    public CursorLogs cursors() {
+        return cursors;
+    }
+
     private ReplicaWriter writer(StoredSegment segment) {
         return writers.computeIfAbsent(
                 segment,

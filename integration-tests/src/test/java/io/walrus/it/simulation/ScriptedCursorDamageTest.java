@@ -1,0 +1,101 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.SegmentState;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A damaged cursor log is repaired although no client moves the cursor. */
+final class ScriptedCursorDamageTest {
+
+    private static final String TOPIC = Script.TOPIC;
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void oldDamageOnALeaderOrFollowerDoesNotBlockALaterSeal(int replica) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.append(List.of("first", "second"));
+                    assertThat(get(script)).isEqualTo(entry("first"));
+                    Machine damaged = script.replicas().get(replica);
+                    damageCursor(damaged, 1);
+                    damaged.start();
+                    time.runFor(8_000);
+                    while (script.replicas().get(0).equals(damaged)) {
+                        script.append(List.of("more"));
+                        script.clients.insist(new Command.Roll(TOPIC));
+                    }
+                    script.append(List.of("last"));
+                    int open =
+                            script.cluster
+                                    .consensus
+                                    .state()
+                                    .topic(TOPIC)
+                                    .orElseThrow()
+                                    .lastSegment()
+                                    .number();
+
+                    script.replicas().get(0).kill();
+                    time.runFor(8_000);
+
+                    assertThat(script.segment(open).state()).isEqualTo(SegmentState.SEALED);
+                    assertThat(get(script)).isEqualTo(entry("second"));
+                });
+    }
+
+    /** The open segment has no entries, so a ROLL would not seal it. */
+    @Test
+    void repairedFollowerHasThePositionThatTheOtherFollowerMissed() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.append(List.of("first", "second"));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(200);
+                    List<Machine> replicas = script.replicas();
+                    replicas.get(2).kill();
+                    time.runFor(2_500);
+                    assertThat(get(script)).isEqualTo(entry("first"));
+                    replicas.get(2).start();
+                    time.runFor(500);
+                    damageCursor(replicas.get(1), 2);
+                    replicas.get(1).start();
+                    time.runFor(3_000);
+                    assertThat(script.segment(2).state()).isEqualTo(SegmentState.OPEN);
+
+                    replicas.get(0).kill();
+                    replicas.get(1).kill();
+                    replicas.get(1).start();
+                    time.runFor(8_000);
+
+                    assertThat(get(script)).isEqualTo(entry("second"));
+                });
+    }
+
+    /** Stops the node, and flips a bit in the position after the first entry, in that term. */
+    static void damageCursor(Machine machine, int term) {
+        assertThat(machine.shutDown()).isTrue();
+        String zeros = "\0".repeat(7);
+        ScriptedFaultsTest.flip(machine, zeros + "\1" + zeros + "\1" + zeros + (char) term);
+    }
+
+    private static Reply get(Script script) {
+        return script.clients.insist(new Command.Get(TOPIC));
+    }
+
+    private static Reply entry(String value) {
+        return new Reply.OkPayload(Buffer.buffer(value));
+    }
+}
