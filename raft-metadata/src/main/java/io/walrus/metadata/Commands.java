@@ -109,6 +109,9 @@ final class Commands {
         if (command instanceof MetadataCommand.SealWithSize sized) {
             return SegmentCommands.recordSize(apply(state, sized.seal()), sized);
         }
+        if (command instanceof GiveUpSegment giveUp) {
+            return LossCommands.giveUp(state, giveUp);
+        }
         if (command instanceof UseSegment use) {
             return SegmentCommands.use(state, use);
         }

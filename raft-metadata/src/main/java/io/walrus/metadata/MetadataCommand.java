@@ -94,9 +94,8 @@ public sealed interface MetadataCommand {
     }
 
     /**
-     * Removes a node that is permanently down, and abandons the data that only its store has. The
-     * command is refused while the node leads an open segment. The node's segments continue to
-     * refer to it, and those that were being sealed have no entry count unless the store returns.
+     * Removes a node that is permanently down, unless it leads an open segment. At {@link
+     * FeatureLevel#RECOVERY}, this and {@link RemoveNode} give up what only its store has.
      */
     record ExpelNode(int nodeId, String storeId) implements MetadataCommand {
         public ExpelNode {
@@ -563,7 +562,8 @@ public sealed interface MetadataCommand {
     }
 
     /** A command that requires {@link FeatureLevel#BATCHES} or a later level. */
-    sealed interface OfLaterLevels extends MetadataCommand permits UseSegment, OperationsCommand {}
+    sealed interface OfLaterLevels extends MetadataCommand
+            permits UseSegment, GiveUpSegment, OperationsCommand {}
 
     /**
      * The leader and the replicas of a new segment.

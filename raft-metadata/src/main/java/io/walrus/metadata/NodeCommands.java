@@ -129,7 +129,9 @@ final class NodeCommands {
                 state,
                 command.nodeId(),
                 command.storeId(),
-                segment -> segment.state() != SegmentState.SEALED && !segment.mayBeGivenUp(state));
+                segment ->
+                        segment.state() != SegmentState.SEALED
+                                && !segment.mayBeRemovedUnsealed(state));
     }
 
     static Transition retire(ClusterMetadata state, RetireNode command) {
@@ -179,12 +181,13 @@ final class NodeCommands {
                     "node " + node.id() + " leads nothing",
                     "it leads " + led.get());
         }
-        return Commands.changed(
+        ClusterMetadata next =
                 state.withNodes(
                                 ClusterMetadata.without(state.nodes(), node.id()),
                                 state.drainingWithout(node.id()))
                         .withKafkaAddress(node.id(), Optional.empty())
-                        .withTraits(node.id(), NodeTraits.NONE));
+                        .withTraits(node.id(), NodeTraits.NONE);
+        return Commands.changed(LossCommands.afterRemoval(state, node, next));
     }
 
     private static Optional<SegmentId> segmentThat(

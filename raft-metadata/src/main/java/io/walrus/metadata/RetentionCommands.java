@@ -56,7 +56,7 @@ final class RetentionCommands {
                 topic.segments().stream()
                         .filter(segment -> segment.number() < command.before())
                         .filter(segment -> segment.state() != SegmentState.SEALED)
-                        .filter(segment -> !segment.mayBeGivenUp(state))
+                        .filter(segment -> !segment.mayBeRemovedUnsealed(state))
                         .findFirst();
         if (unsealed.isPresent()) {
             return Commands.refused(
@@ -75,7 +75,7 @@ final class RetentionCommands {
                         reader.get())
                 : Commands.changed(
                         state.withTopic(
-                                SegmentCommands.givenUp(topic, command.before())
+                                SegmentCommands.countedAsEmpty(topic, command.before())
                                         .beginningAt(command.before())));
     }
 }

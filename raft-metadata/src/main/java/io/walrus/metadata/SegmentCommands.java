@@ -351,7 +351,7 @@ final class SegmentCommands {
      * Counts the unsealed segments before that one as empty, so that later segments get their base
      * offsets. The caller removes them.
      */
-    static TopicMetadata givenUp(TopicMetadata topic, int before) {
+    static TopicMetadata countedAsEmpty(TopicMetadata topic, int before) {
         TopicMetadata counted = topic;
         for (int number = topic.firstSegment().number(); number < before; number++) {
             SegmentMetadata segment = counted.segment(number).orElseThrow();
@@ -459,7 +459,7 @@ final class SegmentCommands {
     }
 
     /** A busy topic gets a used segment, so that its next append needs no {@link UseSegment}. */
-    private static TopicMetadata opened(
+    static TopicMetadata opened(
             ClusterMetadata state, TopicMetadata topic, Placement placement, boolean isBusy) {
         // A coordinator of groups is bound to the number of its segment, which therefore never
         // moves.
@@ -474,7 +474,7 @@ final class SegmentCommands {
     }
 
     /** The topic with one segment changed, and with the base offsets that became known by that. */
-    private static TopicMetadata replaced(
+    static TopicMetadata replaced(
             TopicMetadata topic, SegmentMetadata changed, CursorPosition cursor) {
         List<SegmentMetadata> segments = new ArrayList<>(topic.segments());
         int at = changed.number() - topic.firstSegment().number();

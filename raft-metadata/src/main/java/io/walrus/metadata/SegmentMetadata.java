@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
  *     sealing node could not record it
  * @param isUnused whether the segment is open and no store has anything of it; such a segment is
  *     moved to another leader instead of being sealed, until {@link UseSegment} is applied
+ * @param loss what an operator has given up of the segment
  */
 public record SegmentMetadata(
         int number,
@@ -40,9 +41,14 @@ public record SegmentMetadata(
         OptionalLong count,
         List<String> stores,
         Optional<SegmentSize> size,
-        boolean isUnused) {
+        boolean isUnused,
+        Loss loss) {
+
+    /** The only replica of a segment that was given up. No member has this store. */
+    private static final Replica NOWHERE = new Replica(0, "none");
 
     public SegmentMetadata {
+        Objects.requireNonNull(loss, "loss");
         if (isUnused && state != SegmentState.OPEN) {
             throw new IllegalArgumentException("only an open segment can be unused, got " + state);
         }
@@ -62,6 +68,36 @@ public record SegmentMetadata(
                             + " with "
                             + count);
         }
+    }
+
+    /** Creates a segment of which nothing was given up. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores,
+            Optional<SegmentSize> size,
+            boolean isUnused) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                isUnused,
+                Loss.NONE);
     }
 
     /** Creates a segment that may have entries. */
@@ -210,31 +246,57 @@ public record SegmentMetadata(
     }
 
     /**
-     * Returns whether the segment may have entries that cannot be read. This is the case if no
-     * store holds it any longer, or if it is unsealed and too few stores remain to find all
-     * acknowledged entries. If the operator has forcibly removed the missing nodes, the segment is
-     * not lost; it is sealed with the entries that the other replicas hold.
+     * Returns whether the segment may have entries that cannot be read, because it is either
+     * {@linkplain #isMissing missing} or {@linkplain #isGivenUp given up}.
      */
     public boolean isLost(ClusterMetadata view) {
-        if (hasNoEntries() || (state != SegmentState.SEALED && isHeldBy(leaderNode, view))) {
+        return isGivenUp() || isMissing(view);
+    }
+
+    /**
+     * Returns whether the current members cannot supply the segment, and no operator has accepted
+     * that. Either no store holds it, or it is unsealed and too few stores remain to find all
+     * acknowledged entries.
+     *
+     * <p>The result changes when a store returns. Use it for errors and reports, but never to skip
+     * entries or to derive an offset.
+     */
+    public boolean isMissing(ClusterMetadata view) {
+        if (isGivenUp()
+                || hasNoEntries()
+                || (state != SegmentState.SEALED && isHeldBy(leaderNode, view))) {
             return false;
         }
         List<Integer> holders = holders(view);
-        if (isWholeAt(holders)) {
-            return false;
-        }
-        return holders.isEmpty()
-                || replicas.stream()
-                        .anyMatch(node -> !holders.contains(node) && view.node(node).isPresent());
+        return holders.isEmpty() || !(isWholeAt(holders) || isTailGivenUp(view, holders));
     }
 
-    /** Returns whether the segment was lost before it was sealed, and so can never be sealed. */
+    /**
+     * Below {@link FeatureLevel#RECOVERY}, the only record of the decision is that the other
+     * replicas' nodes were removed.
+     */
+    private boolean isTailGivenUp(ClusterMetadata view, List<Integer> holders) {
+        return view.featureLevel() >= FeatureLevel.RECOVERY
+                ? loss == Loss.TAIL
+                : replicas.stream()
+                        .allMatch(node -> holders.contains(node) || view.node(node).isEmpty());
+    }
+
+    /**
+     * Returns whether an operator has given up all entries of the segment. Such a segment is sealed
+     * and has no replica. If a store restores all its entries, it is no longer given up.
+     */
+    public boolean isGivenUp() {
+        return loss == Loss.GIVEN_UP || loss == Loss.SKIPPED;
+    }
+
+    /** Returns whether the segment is missing, and therefore cannot be sealed. */
     public boolean isLostUnsealed(ClusterMetadata view) {
         return state == SegmentState.SEALING && isLost(view);
     }
 
     /** Members of earlier releases would wait for its seal, and must not come to another result. */
-    boolean mayBeGivenUp(ClusterMetadata view) {
+    boolean mayBeRemovedUnsealed(ClusterMetadata view) {
         return view.featureLevel() >= FeatureLevel.SIZES && isLostUnsealed(view);
     }
 
@@ -279,7 +341,7 @@ public record SegmentMetadata(
      */
     @Override
     public String toString() {
-        return "SegmentMetadata[number=%s, baseOffset=%s, state=%s, epoch=%s, leaderNode=%s, leaderStore=%s, leaderBoot=%s, replicas=%s, count=%s, stores=%s%s%s]"
+        return "SegmentMetadata[number=%s, baseOffset=%s, state=%s, epoch=%s, leaderNode=%s, leaderStore=%s, leaderBoot=%s, replicas=%s, count=%s, stores=%s%s%s%s]"
                 .formatted(
                         number,
                         baseOffset,
@@ -292,7 +354,8 @@ public record SegmentMetadata(
                         count,
                         stores,
                         size.isPresent() ? ", size=" + size : "",
-                        isUnused ? ", isUnused=true" : "");
+                        isUnused ? ", isUnused=true" : "",
+                        loss == Loss.NONE ? "" : ", loss=" + loss);
     }
 
     SegmentMetadata sealing(long newEpoch) {
@@ -306,7 +369,10 @@ public record SegmentMetadata(
                 leaderBoot,
                 replicas,
                 OptionalLong.empty(),
-                stores);
+                stores,
+                Optional.empty(),
+                false,
+                loss);
     }
 
     /** Sealed, with the stores that have all its entries. */
@@ -321,11 +387,14 @@ public record SegmentMetadata(
                         leaderBoot,
                         replicas,
                         OptionalLong.of(exactCount),
-                        stores)
+                        stores,
+                        Optional.empty(),
+                        false,
+                        loss)
                 .heldBy(holders);
     }
 
-    /** With other replicas; none leaves it as it is. */
+    /** With other replicas, which end a loss of all entries; none leaves it as it is. */
     SegmentMetadata heldBy(List<Replica> holders) {
         if (holders.isEmpty()) {
             return this;
@@ -341,7 +410,9 @@ public record SegmentMetadata(
                 holders.stream().map(Replica::node).toList(),
                 count,
                 holders.stream().map(Replica::storeId).toList(),
-                size);
+                size,
+                false,
+                isGivenUp() ? Loss.NONE : loss);
     }
 
     /** Returns the replicas with their stores. */
@@ -366,7 +437,8 @@ public record SegmentMetadata(
                 count,
                 stores,
                 size,
-                isUnused);
+                isUnused,
+                loss);
     }
 
     SegmentMetadata withUnused(boolean unused) {
@@ -382,7 +454,8 @@ public record SegmentMetadata(
                 count,
                 stores,
                 size,
-                unused);
+                unused,
+                loss);
     }
 
     SegmentMetadata withSize(SegmentSize measured) {
@@ -397,6 +470,36 @@ public record SegmentMetadata(
                 replicas,
                 count,
                 stores,
-                Optional.of(measured));
+                Optional.of(measured),
+                false,
+                loss);
+    }
+
+    /**
+     * Returns this segment with the given loss. Giving up all entries also removes the replicas, so
+     * a store that returns has to prove that it holds them.
+     *
+     * @throws IllegalArgumentException if all entries are given up, but the segment is not sealed
+     */
+    public SegmentMetadata withLoss(Loss accepted) {
+        boolean isWhole = accepted == Loss.GIVEN_UP || accepted == Loss.SKIPPED;
+        if (isWhole && state != SegmentState.SEALED) {
+            throw new IllegalArgumentException(
+                    "only a sealed segment can be given up, got " + state);
+        }
+        return new SegmentMetadata(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                isWhole ? List.of(NOWHERE.node()) : replicas,
+                count,
+                isWhole ? List.of(NOWHERE.storeId()) : stores,
+                size,
+                isUnused,
+                accepted);
     }
 }

@@ -385,6 +385,21 @@ public record TopicMetadata(
         return missed;
     }
 
+    /** Returns the number of retained but given-up entries that a reader passes on its way. */
+    public long givenUpBetween(CursorPosition from, CursorPosition to) {
+        CursorPosition start = from.compareTo(beginning()) < 0 ? beginning() : from;
+        long entries = 0;
+        for (int number = start.segment(); number < to.segment(); number++) {
+            long count =
+                    segment(number)
+                            .filter(SegmentMetadata::isGivenUp)
+                            .map(one -> one.count().orElseThrow())
+                            .orElse(0L);
+            entries += Math.max(0, count - (number == start.segment() ? start.offset() : 0));
+        }
+        return entries;
+    }
+
     /** Returns the entry count of a removed segment, or empty if it is no longer remembered. */
     public OptionalLong removedCount(int number) {
         int at = number - firstSegment().number() + removedCounts.size();

@@ -99,7 +99,10 @@ public final class AnyCommands {
                         new OperationsCommand.StagePartition(
                                 "b", OperationsCommandsTest.partition("a", 1, 1)),
                         new OperationsCommand.FinishRestore("b", 1, 0));
-        return Arbitraries.oneOf(traits, cursor, drop, restore);
+        Arbitrary<MetadataCommand> giveUp =
+                Combinators.combine(segments(), topicIds, Arbitraries.of(true, false))
+                        .as(GiveUpSegment::new);
+        return Arbitraries.oneOf(traits, cursor, drop, restore, giveUp);
     }
 
     private static Arbitrary<MetadataCommand> others() {

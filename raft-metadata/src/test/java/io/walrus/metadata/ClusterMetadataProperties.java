@@ -92,6 +92,9 @@ final class ClusterMetadataProperties {
                     .as("SingleWriter")
                     .isFalse();
             assertThat(segment.baseOffset()).as("OffsetsAreDense").isEqualTo(base);
+            assertThat(segment.isGivenUp() && (isLast || segment.count().isEmpty()))
+                    .as("what is given up is sealed")
+                    .isFalse();
             epoch = segment.epoch();
             base = segment.endOffset();
         }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RetentionRule;
@@ -117,6 +118,7 @@ final class TopicParser {
         List<String> stores = List.of();
         Optional<SegmentSize> size = Optional.empty();
         boolean isUnused = false;
+        Loss loss = Loss.NONE;
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -132,6 +134,7 @@ final class TopicParser {
                 case "stores" -> stores = list(this::storeId);
                 case "size" -> size = optional(SegmentSize.class);
                 case "isUnused" -> isUnused = parser.getBooleanValue();
+                case "loss" -> loss = Loss.valueOf(text());
                 default -> throw unknownField();
             }
         }
@@ -147,7 +150,8 @@ final class TopicParser {
                 required(count, "count"),
                 stores,
                 size,
-                isUnused);
+                isUnused,
+                loss);
     }
 
     private CursorPosition position() throws IOException {

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeTraits;
 import io.walrus.metadata.OperationsCommand;
@@ -77,6 +79,7 @@ final class TypeNames {
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
+        @JsonSubTypes.Type(value = GiveUpSegment.class, name = "give-up-segment"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
         @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
     })
@@ -111,7 +114,9 @@ final class TypeNames {
     record OfSegments(
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stores,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused) {}
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused,
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoLoss.class)
+                    Loss loss) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(
@@ -160,6 +165,19 @@ final class TypeNames {
         @Override
         public int hashCode() {
             return 1;
+        }
+    }
+
+    /** Likewise. */
+    static final class NoLoss {
+        @Override
+        public boolean equals(Object loss) {
+            return loss == Loss.NONE;
+        }
+
+        @Override
+        public int hashCode() {
+            return 0;
         }
     }
 }
