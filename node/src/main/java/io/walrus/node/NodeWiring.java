@@ -32,6 +32,7 @@ import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.MemoryAudit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SystemScheduler;
@@ -107,6 +108,7 @@ final class NodeWiring {
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
         this.memory = new NodeMemory(options.memoryBytes(), options.frameBytesMax());
+        MemoryAudit.register(options.nodeId(), memory);
         this.outOfMemory = new OutOfMemoryWatch(vertx);
         // From the timer thread, because the context of a part ends while the node stops.
         this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
@@ -472,7 +474,6 @@ final class NodeWiring {
     private Future<Void> openKafkaPort() {
         var node =
                 new KafkaFrontEnd.Node(
-                        vertx,
                         metadata.holder(),
                         plane,
                         metadata,
@@ -522,7 +523,8 @@ final class NodeWiring {
                 .eventually(this::closePeers)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
-                .andThen(stopped -> scheduler.close());
+                .andThen(stopped -> scheduler.close())
+                .andThen(stopped -> memory.owner().close());
     }
 
     private Future<Void> closePeers() {

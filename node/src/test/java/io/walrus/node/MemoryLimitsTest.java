@@ -9,6 +9,7 @@ import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,25 +93,25 @@ class MemoryLimitsTest {
         assertThat(healthy.ask("READ t 1 0 1000000")).startsWith("OK 1 10 10 ");
         assertThat(healthy.ask("GROUPSET t g 1 0 0 dead")).isEqualTo("OK");
 
-        long half = budget(Use.REPLIES).limitBytes() / 2;
-        budget(Use.REPLIES).reserve(half);
+        Reservation half = budget(Use.REPLIES).newReservation();
+        half.add(budget(Use.REPLIES).limitBytes() / 2);
 
         assertThat(healthy.ask("READ t 1 0 1000000")).startsWith("OK 1 2 2 ");
         assertThat(healthy.ask("READT t 1 0 1000000")).startsWith("OK 1 2 2 ");
         assertThat(healthy.ask("GETB t 10 1000000")).startsWith("OK 2 ");
         assertThat(healthy.ask("TAKE t g 10 1000000 1000 1000")).startsWith("OK 2 ");
         assertThat(healthy.ask("DELETE t")).isEqualTo("OK");
-        budget(Use.REPLIES).release(half);
+        half.close();
     }
 
     @Test
     void readsWaitForMemoryWhileAppendsContinue() {
-        long all = exhaust(Use.REPLIES);
+        Reservation all = exhaust(Use.REPLIES);
         RawClient reader = connect().send("GET t");
         await().until(() -> budget(Use.REPLIES).waiting() == 1);
 
         assertThat(healthy.ask("PUT t later")).isEqualTo("OK");
-        budget(Use.REPLIES).release(all);
+        all.close();
 
         assertThat(reader.receive()).isEqualTo("OK later");
     }
@@ -156,16 +157,16 @@ class MemoryLimitsTest {
 
     @Test
     void connectionsAreRefusedWhenTooManyWaitForMemory() {
-        long requests = exhaust(Use.REQUESTS);
-        long unparsed = exhaust(Use.UNPARSED);
+        Reservation requests = exhaust(Use.REQUESTS);
+        Reservation unparsed = exhaust(Use.UNPARSED);
 
         RawClient writer =
                 connect().sendBytes(Arrays.copyOf(RawClient.frame("PUT t " + LARGE), 100));
 
         assertThat(writer.receive()).startsWith("ERR BUSY").contains("waiting for memory");
         assertThat(healthy.ask("PUT t small")).isEqualTo("OK");
-        budget(Use.REQUESTS).release(requests);
-        budget(Use.UNPARSED).release(unparsed);
+        requests.close();
+        unparsed.close();
     }
 
     @Test
@@ -199,12 +200,12 @@ class MemoryLimitsTest {
     @Test
     void clientInTheSameProcessWaitsForMemory() {
         WalrusClient client = node.node().client();
-        long all = exhaust(Use.REQUESTS);
+        Reservation all = exhaust(Use.REQUESTS);
 
         Future<Place> appended = client.append("t", Buffer.buffer(LARGE));
         await().until(() -> budget(Use.REQUESTS).waiting() == 1);
         assertThat(healthy.ask("APPEND t small")).isEqualTo("OK 1 0");
-        budget(Use.REQUESTS).release(all);
+        all.close();
 
         assertThat(NodeFixture.await(appended)).isEqualTo(new Place(1, 1));
         assertThat(NodeFixture.await(client.fetch("t", 1, 1))).isPresent();
@@ -217,7 +218,7 @@ class MemoryLimitsTest {
                 .isEqualTo("OK");
         List<Use> uses =
                 List.of(Use.UNPARSED, Use.SMALL_REQUESTS, Use.REQUESTS, Use.REPLIES, Use.PEERS);
-        uses.forEach(this::exhaust);
+        List<Reservation> all = uses.stream().map(this::exhaust).toList();
 
         peer.sendBytes(repeated("APPENDTO t 1 " + LARGE, 3));
 
@@ -225,16 +226,17 @@ class MemoryLimitsTest {
             assertThat(peer.receive()).isEqualTo("OK 1 " + i);
         }
         assertThat(peer.ask("FETCH t 1 2")).isEqualTo("OK 3 " + LARGE);
-        uses.forEach(use -> budget(use).release(budget(use).limitBytes()));
+        all.forEach(Reservation::close);
     }
 
     private MemoryBudget budget(Use use) {
         return node.node().memory().budget(use);
     }
 
-    private long exhaust(Use use) {
-        budget(use).reserve(budget(use).limitBytes());
-        return budget(use).limitBytes();
+    private Reservation exhaust(Use use) {
+        Reservation all = budget(use).newReservation();
+        all.add(budget(use).limitBytes());
+        return all;
     }
 
     private RawClient connect() {

@@ -7,6 +7,7 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
 import java.util.OptionalLong;
 
 /**
@@ -81,8 +82,9 @@ final class HttpAnswer {
         if (request.method() == HttpMethod.HEAD) {
             response.putHeader("Content-Length", Integer.toString(body.length())).end();
         } else {
-            unsent.reserve(bytes);
-            response.end(body).onComplete(sent -> unsent.release(bytes));
+            Reservation reserved = unsent.newReservation();
+            reserved.add(bytes);
+            reserved.closeAfter(() -> response.end(body).toCompletionStage());
         }
     }
 

@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ public final class GroupMemory {
     private static final long SMALL_STATE_BYTES = 256 << 10;
 
     /** Entries that are charged to the budget, and when a worker last asked for them. */
-    private record Cached(List<PlacedEntry> entries, long bytes, AtomicLong usedNanos) {}
+    private record Cached(List<PlacedEntry> entries, Reservation memory, AtomicLong usedNanos) {}
 
     private final MemoryBudget readAhead;
     private final long stateBytesMax;
@@ -55,11 +56,12 @@ public final class GroupMemory {
         return readAhead;
     }
 
-    /** Keeps entries until they are released or idle, and takes over their reservation. */
-    void keep(ReadAhead owner, List<PlacedEntry> entries, long reservedBytes) {
+    /** Keeps entries, and charges the budget for them, until they are released or idle. */
+    void keep(ReadAhead owner, List<PlacedEntry> entries, long bytes) {
         release(owner);
-        cache.put(
-                owner, new Cached(entries, reservedBytes, new AtomicLong(clockNanos.getAsLong())));
+        Reservation reserved = readAhead.newReservation();
+        reserved.add(bytes);
+        cache.put(owner, new Cached(entries, reserved, new AtomicLong(clockNanos.getAsLong())));
         ticker.request();
     }
 
@@ -76,7 +78,7 @@ public final class GroupMemory {
     void release(ReadAhead owner) {
         Cached cached = cache.remove(owner);
         if (cached != null) {
-            readAhead.release(cached.bytes());
+            cached.memory().close();
         }
     }
 

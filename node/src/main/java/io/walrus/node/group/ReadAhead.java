@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
@@ -60,13 +61,17 @@ final class ReadAhead {
             return CompletableFuture.completedFuture(slice(kept, (int) at, room));
         }
         memory.release(this);
-        if (!memory.readAhead().tryReserve(RESERVED_BYTES)) {
+        Reservation reserved = memory.readAhead().newReservation();
+        if (!reserved.tryAdd(RESERVED_BYTES)) {
+            reserved.close();
             int bytes =
                     isByKey || hasDelays ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
             return read(next, Math.min(room, EntrySource.ENTRIES_MAX), bytes, isByKey);
         }
-        return read(next, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, isByKey)
-                .whenComplete((entries, failure) -> keep(failure == null ? entries : List.of()))
+        return reserved.closeAfter(
+                        () ->
+                                read(next, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, isByKey)
+                                        .thenApply(this::keep))
                 .thenApply(entries -> slice(entries, 0, room));
     }
 
@@ -92,17 +97,19 @@ final class ReadAhead {
     }
 
     /** A single entry is not kept: it is delivered at once, and may exceed the reservation. */
-    private void keep(List<PlacedEntry> entries) {
-        long bytes = 0;
+    private List<PlacedEntry> keep(List<PlacedEntry> entries) {
         if (entries.size() > 1) {
+            long bytes = 0;
             for (PlacedEntry entry : entries) {
                 bytes += ENTRY_OVERHEAD_BYTES + entry.stored().length();
             }
             // A full batch may be part of a longer reply from another node, which it keeps alive.
-            bytes = entries.size() == EntrySource.ENTRIES_MAX ? RESERVED_BYTES : bytes;
-            memory.keep(this, entries, bytes);
+            memory.keep(
+                    this,
+                    entries,
+                    entries.size() == EntrySource.ENTRIES_MAX ? RESERVED_BYTES : bytes);
         }
-        memory.readAhead().release(RESERVED_BYTES - bytes);
+        return entries;
     }
 
     private static List<PlacedEntry> slice(List<PlacedEntry> entries, int from, int countMax) {

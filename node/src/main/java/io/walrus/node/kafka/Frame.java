@@ -1,21 +1,18 @@
 package io.walrus.node.kafka;
 
-import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Reservation;
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The bytes of one request, and the memory that is reserved for it. Thread-safe. */
 final class Frame {
 
     private final ByteBuffer bytes;
-    private final MemoryBudget budget;
-    private final AtomicLong reservedBytes;
+    private final Reservation memory;
 
-    Frame(ByteBuffer bytes, MemoryBudget budget, long reservedBytes) {
+    Frame(ByteBuffer bytes, Reservation memory) {
         this.bytes = bytes;
-        this.budget = budget;
-        this.reservedBytes = new AtomicLong(reservedBytes);
+        this.memory = memory;
     }
 
     /** Returns the request without its length. */
@@ -31,17 +28,8 @@ final class Frame {
         return bytes.getShort(0) == ApiKeys.PRODUCE.id;
     }
 
-    /** Changes the reservation, even beyond the budget's limit. */
-    void reserveExactly(long wanted) {
-        long more = wanted - reservedBytes.getAndSet(wanted);
-        if (more > 0) {
-            budget.reserve(more);
-        } else if (more < 0) {
-            budget.release(-more);
-        }
-    }
-
-    void release() {
-        reserveExactly(0);
+    /** The frame's own reservation, which also owns all that the request's handler reserves. */
+    Reservation memory() {
+        return memory;
     }
 }

@@ -1,9 +1,10 @@
 package io.walrus.node.kafka;
 
 import io.netty.buffer.ByteBuf;
-import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -36,15 +37,12 @@ final class FrameReader {
         /** The total length of the connection's unanswered requests. */
         long inFlightBytes();
 
-        /** Receives a frame, which the owner must release. */
+        /** Receives a frame, whose memory ends with the connection at the latest. */
         void onFrame(Frame frame);
 
         /** Reports that the stream cannot be read any further. */
         void onGarbage(String reason);
     }
-
-    /** Connections with less than this in flight use a budget that large requests cannot fill. */
-    static final int SMALL_BYTES_MAX = 64 << 10;
 
     private static final int LENGTH_BYTES = 4;
     private static final int HEAD_BYTES = 8;
@@ -52,23 +50,32 @@ final class FrameReader {
     private final Owner owner;
     private final RequestLimits limits;
     private final NodeMemory memory;
+    private final MemoryOwner connection;
+    private final Reservation parked;
     private final Executor eventLoop;
     private final ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
     private final Deque<ByteBuf> unread = new ArrayDeque<>();
 
     private @Nullable Incomplete incomplete;
     private long parkedBytes;
-    private boolean isWaiting;
+    private @Nullable Reservation awaited;
     private boolean isEnded;
     private boolean isClosed;
 
     /** A frame, and the buffer through which it is filled. */
     private record Incomplete(Frame frame, ByteBuffer rest) {}
 
-    FrameReader(Owner owner, RequestLimits limits, NodeMemory memory, Executor eventLoop) {
+    FrameReader(
+            Owner owner,
+            RequestLimits limits,
+            NodeMemory memory,
+            MemoryOwner connection,
+            Executor eventLoop) {
         this.owner = owner;
         this.limits = limits;
         this.memory = memory;
+        this.connection = connection;
+        this.parked = connection.newReservation(memory.budget(Use.UNPARSED));
         this.eventLoop = eventLoop;
     }
 
@@ -90,7 +97,7 @@ final class FrameReader {
 
     private void proceed() {
         ByteBuf read;
-        while (!isWaiting && (read = unread.peek()) != null) {
+        while (!isBlocked() && (read = unread.peek()) != null) {
             if (!read.isReadable()) {
                 unread.remove().release();
             } else if (incomplete == null) {
@@ -101,8 +108,8 @@ final class FrameReader {
                 deliverIfComplete();
             }
         }
-        park(isWaiting ? unread.stream().mapToLong(ByteBuf::capacity).sum() : 0);
-        if (isEnded && !isWaiting) {
+        park(isBlocked() ? unread.stream().mapToLong(ByteBuf::capacity).sum() : 0);
+        if (isEnded && !isBlocked()) {
             close();
         }
     }
@@ -170,34 +177,29 @@ final class FrameReader {
     }
 
     private void reserve(long bytes) {
-        MemoryBudget small = memory.budget(Use.SMALL_REQUESTS);
-        MemoryBudget general = memory.budget(Use.REQUESTS);
-        if (owner.inFlightBytes() + bytes <= SMALL_BYTES_MAX && small.tryReserve(bytes)) {
-            begin(small, bytes);
-        } else if (general.tryReserve(bytes)) {
-            begin(general, bytes);
-        } else {
-            isWaiting = true;
-            general.reserveLater(
-                    bytes, true, () -> eventLoop.execute(() -> onGranted(general, bytes)));
+        Reservation granted = memory.tryReserveRequest(connection, bytes, owner.inFlightBytes());
+        if (granted != null) {
+            begin(granted);
+            return;
         }
+        Reservation later = connection.newReservation(memory.budget(Use.REQUESTS));
+        awaited = later;
+        later.addLater(bytes, true, () -> eventLoop.execute(() -> onGranted(later)));
     }
 
-    private void onGranted(MemoryBudget budget, long bytes) {
-        isWaiting = false;
-        if (isClosed) {
-            budget.release(bytes);
-        } else {
-            begin(budget, bytes);
+    private void onGranted(Reservation granted) {
+        if (!isClosed) {
+            awaited = null;
+            begin(granted);
             proceed();
         }
     }
 
-    private void begin(MemoryBudget budget, long reservedBytes) {
+    private void begin(Reservation reserved) {
         byte[] bytes = new byte[head.getInt(0)];
         ByteBuffer rest = ByteBuffer.wrap(bytes).put(head.position(LENGTH_BYTES));
         head.clear();
-        incomplete = new Incomplete(new Frame(ByteBuffer.wrap(bytes), budget, reservedBytes), rest);
+        incomplete = new Incomplete(new Frame(ByteBuffer.wrap(bytes), reserved), rest);
         deliverIfComplete();
     }
 
@@ -211,16 +213,14 @@ final class FrameReader {
 
     private void park(long bytes) {
         if (bytes != parkedBytes) {
-            MemoryBudget parked = memory.budget(Use.UNPARSED);
-            parked.reserve(bytes);
-            parked.release(parkedBytes);
+            parked.resize(bytes);
             parkedBytes = bytes;
         }
     }
 
     /** Whether a frame waits for memory; the socket must not be read then. */
     boolean isBlocked() {
-        return isWaiting && !isClosed;
+        return awaited != null;
     }
 
     /** Whether it is blocked, and the reads of all blocked connections exceed their budget. */
@@ -240,8 +240,12 @@ final class FrameReader {
         unread.clear();
         head.clear();
         park(0);
+        if (awaited != null) {
+            awaited.close();
+            awaited = null;
+        }
         if (incomplete != null) {
-            incomplete.frame().release();
+            incomplete.frame().memory().close();
             incomplete = null;
         }
     }

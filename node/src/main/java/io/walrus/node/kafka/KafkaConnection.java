@@ -1,12 +1,12 @@
 package io.walrus.node.kafka;
 
 import io.netty.buffer.ByteBuf;
-import io.vertx.core.Context;
-import io.vertx.core.net.NetSocket;
 import io.walrus.node.kafka.RequestRunner.Result;
 import io.walrus.node.protocol.ProtocolOptions;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.text.HostPort;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Kafka runs one request of a connection at a time. Here, consecutive Produce requests start in
  * order without waiting for each other, so that they share a sync. Any other request runs alone.
- * Replies are sent in the order of the requests.
+ * Replies are sent in the order of the requests. A Produce that waits for memory holds back the
+ * later ones.
  *
  * <p>The socket is not read while too much is unanswered, while the client does not read its
  * replies, or while the node has no memory for the next request.
@@ -44,17 +46,23 @@ final class KafkaConnection implements FrameReader.Owner {
     private static final class Exchange {
         final int length;
         volatile @Nullable Result result;
+        boolean holdsBack;
 
         Exchange(int length) {
             this.length = length;
         }
+
+        boolean holdsLaterOnes() {
+            return holdsBack && result == null;
+        }
     }
 
-    private final KafkaSocket socket;
-    private final Context eventLoop;
+    private final ClientSocket socket;
+    private final Executor eventLoop;
     private final KafkaVerticle.Shared shared;
     private final ProtocolOptions options;
-    private final MemoryBudget replyMemory;
+    private final MemoryOwner memory = new MemoryOwner();
+    private final Reservation replies;
     private final String clientName;
     private final Authentication authentication;
     private final FrameReader reader;
@@ -66,8 +74,9 @@ final class KafkaConnection implements FrameReader.Owner {
     private boolean isProducing;
     private long inFlightBytes;
     private long unsentBytes;
-    private boolean isWaitingForReplyMemory;
+
     private boolean isPaused;
+    private boolean isDisconnected;
 
     /** False once the client has disconnected, or the node has decided to close the connection. */
     private volatile boolean isOpen = true;
@@ -80,18 +89,18 @@ final class KafkaConnection implements FrameReader.Owner {
     private long progressBytes;
     private boolean hasFinishedFrame;
 
-    KafkaConnection(NetSocket netSocket, Context eventLoop, KafkaVerticle.Shared shared) {
-        this.socket = new KafkaSocket(netSocket);
+    KafkaConnection(ClientSocket socket, Executor eventLoop, KafkaVerticle.Shared shared) {
+        this.socket = socket;
         this.eventLoop = eventLoop;
         this.shared = shared;
         this.options = shared.options();
-        this.replyMemory = shared.memory().budget(NodeMemory.Use.REPLIES);
+        this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
         InetSocketAddress address = socket.remoteAddress();
         this.clientName = HostPort.text(address.getHostString(), address.getPort());
         this.authentication = new Authentication(shared.access());
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
-        this.reader = new FrameReader(this, limits, shared.memory(), this::runBeforeTurn);
-        var client = new RequestRunner.Client(address, netSocket.isSsl(), () -> isOpen);
+        this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
+        var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
         this.runner = new RequestRunner(shared.apis(), limits, authentication, client, eventLoop);
         this.openedNanos = shared.clock().nanoTime();
         this.activeNanos = openedNanos;
@@ -148,8 +157,8 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private void runBeforeTurn(Runnable task) {
         try {
-            eventLoop.runOnContext(
-                    unused -> {
+            eventLoop.execute(
+                    () -> {
                         task.run();
                         turn();
                     });
@@ -166,24 +175,29 @@ final class KafkaConnection implements FrameReader.Owner {
         }
         sendReady();
         applyPressure();
+        endIfDone();
+    }
+
+    private void endIfDone() {
+        if (isDisconnected && started.isEmpty() && waiting.isEmpty() && !reader.isBlocked()) {
+            memory.close();
+        }
     }
 
     private boolean mayStart(Frame frame) {
         if (frame.isProduce() && !authentication.expectsRawToken()) {
-            return started.isEmpty() || isProducing;
+            return started.isEmpty() || (isProducing && !started.getLast().holdsLaterOnes());
         }
         return started.isEmpty() && unsentBytes <= UNSENT_BYTES_MAX && hasReplyMemory();
     }
 
     /** Most replies cannot reserve memory in advance, so they wait while the budget is exceeded. */
     private boolean hasReplyMemory() {
-        if (replyMemory.freeBytes() >= 0) {
+        if (replies.budget().freeBytes() >= 0) {
             return true;
         }
-        if (!isWaitingForReplyMemory) {
-            isWaitingForReplyMemory = true;
-            replyMemory.reserveLater(
-                    0, true, () -> runBeforeTurn(() -> isWaitingForReplyMemory = false));
+        if (!replies.isWaiting()) {
+            replies.addLater(0, true, this::scheduleTurn);
         }
         return false;
     }
@@ -191,7 +205,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private void start(Frame frame) {
         if (!isOpen && !frame.isProduce()) {
             inFlightBytes -= frame.length();
-            frame.release();
+            frame.memory().close();
             return;
         }
         var exchange = new Exchange(frame.length());
@@ -199,9 +213,12 @@ final class KafkaConnection implements FrameReader.Owner {
         isProducing = frame.isProduce();
         runner.run(
                 frame,
+                holdsBack -> {
+                    exchange.holdsBack = holdsBack;
+                    scheduleTurn();
+                },
                 result -> {
-                    replyMemory.reserve(ReplyEncoder.lengthOf(result.reply()));
-                    frame.release();
+                    replies.add(ReplyEncoder.lengthOf(result.reply()));
                     exchange.result = result;
                     scheduleTurn();
                 });
@@ -224,7 +241,7 @@ final class KafkaConnection implements FrameReader.Owner {
                 releases.add(result.release());
                 closeReason = result.closeReason();
             } else {
-                replyMemory.release(ReplyEncoder.lengthOf(result.reply()));
+                replies.remove(ReplyEncoder.lengthOf(result.reply()));
                 result.release().run();
             }
         }
@@ -235,7 +252,7 @@ final class KafkaConnection implements FrameReader.Owner {
             shared.log().closed(clientName, closeReason);
             isOpen = false;
             dropUnstarted();
-            eventLoop.owner().setTimer(LINGER_MILLIS, done -> socket.close());
+            socket.closeAfter(LINGER_MILLIS);
         }
     }
 
@@ -250,7 +267,7 @@ final class KafkaConnection implements FrameReader.Owner {
                 () -> {
                     releases.forEach(Runnable::run);
                     unsentBytes -= bytes;
-                    replyMemory.release(bytes);
+                    replies.remove(bytes);
                     hasFinishedFrame = true;
                     activeNanos = shared.clock().nanoTime();
                     drainedNanos = activeNanos;
@@ -341,12 +358,12 @@ final class KafkaConnection implements FrameReader.Owner {
         return (reader.pendingBytes() > 0 && !isPaused)
                 || (!isProducing
                         && !waiting.isEmpty()
-                        && inFlightBytes > FrameReader.SMALL_BYTES_MAX);
+                        && inFlightBytes > NodeMemory.SMALL_BYTES_MAX);
     }
 
     private boolean holdsWantedMemory() {
         MemoryBudget requests = shared.memory().budget(NodeMemory.Use.REQUESTS);
-        return (unsentBytes > 0 && replyMemory.waiting() > 0)
+        return (unsentBytes > 0 && replies.budget().waiting() > 0)
                 || (holdsRequestMemory() && requests.waiting() > 0);
     }
 
@@ -369,7 +386,11 @@ final class KafkaConnection implements FrameReader.Owner {
     /** A producer with {@code acks=0} may close right after its last request, which still runs. */
     void onClosed() {
         isOpen = false;
+        isDisconnected = true;
         reader.end();
+        endIfDone();
+        // The requests that remain keep their memory until they end.
+        memory.moveTo(shared.memory().owner());
         scheduleTurn();
     }
 
@@ -377,7 +398,7 @@ final class KafkaConnection implements FrameReader.Owner {
         reader.close();
         for (Frame frame : waiting) {
             inFlightBytes -= frame.length();
-            frame.release();
+            frame.memory().close();
         }
         waiting.clear();
     }

@@ -12,10 +12,12 @@ import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.data.DataApis;
 import io.walrus.node.kafka.group.GroupApis;
+import io.walrus.node.kafka.group.GroupThread;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -23,6 +25,8 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
@@ -69,11 +73,22 @@ public final class KafkaListener implements KafkaFrontEnd {
 
     @Override
     public void open(Node node, KafkaOptions options, KafkaAddress advertised) {
+        var groupThread = new GroupThread();
+        closers.push(groupThread::close);
+        open(node, options, advertised, groupThread, new SecureRandom());
+    }
+
+    /** Returns what the connections of the node share. */
+    KafkaVerticle.Shared open(
+            Node node,
+            KafkaOptions options,
+            KafkaAddress advertised,
+            Executor groupThread,
+            RandomGenerator random) {
         var topics = new KafkaTopics(node.metadata());
         closers.push(topics::close);
         var services =
                 new KafkaServices(
-                        node.vertx(),
                         node.self(),
                         node.plane(),
                         node.metadata(),
@@ -83,13 +98,15 @@ public final class KafkaListener implements KafkaFrontEnd {
                         node.gate(),
                         options,
                         topics,
-                        new Brokers(node.self().nodeId(), advertised, node.liveNodes()));
+                        new Brokers(node.self().nodeId(), advertised, node.liveNodes()),
+                        groupThread,
+                        random);
         List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
         apis.addAll(new DataApis(services).apis());
         var groups = new GroupApis(services);
         closers.push(groups::close);
         apis.addAll(groups.apis());
-        shared =
+        var opened =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis),
                         options.connections(),
@@ -98,6 +115,8 @@ public final class KafkaListener implements KafkaFrontEnd {
                         node.connections(),
                         node.scheduler(),
                         new ConnectionLog(node.scheduler()::nanoTime));
+        shared = opened;
+        return opened;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.walrus.node.task.OutOfMemory;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -19,16 +20,19 @@ import java.util.function.Consumer;
  * once more. This is the listener's only use of the internal API of Vert.x. Event loop only.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The socket's close handler reports the end.
-final class KafkaSocket {
+final class KafkaSocket implements ClientSocket {
 
     private final ChannelHandlerContext netty;
+    private final boolean usesTls;
 
     KafkaSocket(NetSocket socket) {
         this.netty = ((NetSocketInternal) socket).channelHandlerContext();
+        this.usesTls = socket.isSsl();
     }
 
-    /** Passes each read to a reader, which must release it. It runs outside any Vert.x context. */
-    void onRead(Consumer<ByteBuf> reader) {
+    /** The reader runs outside any Vert.x context. */
+    @Override
+    public void onRead(Consumer<ByteBuf> reader) {
         netty.pipeline()
                 .addBefore(
                         netty.name(),
@@ -41,18 +45,25 @@ final class KafkaSocket {
                         });
     }
 
-    InetSocketAddress remoteAddress() {
+    @Override
+    public boolean usesTls() {
+        return usesTls;
+    }
+
+    @Override
+    public InetSocketAddress remoteAddress() {
         return netty.channel().remoteAddress() instanceof InetSocketAddress known
                 ? known
                 : new InetSocketAddress(0);
     }
 
-    void setReading(boolean isReading) {
+    @Override
+    public void setReading(boolean isReading) {
         netty.channel().config().setAutoRead(isReading);
     }
 
-    /** Sends the buffers, and then runs {@code ended}, even if the connection has failed. */
-    void send(List<ByteBuffer> buffers, Runnable ended) {
+    @Override
+    public void send(List<ByteBuffer> buffers, Runnable ended) {
         netty.writeAndFlush(inDirectMemory(buffers))
                 .addListener(
                         sent -> {
@@ -87,14 +98,19 @@ final class KafkaSocket {
         return out;
     }
 
-    /** How many bytes of the oldest unfinished write the operating system has taken. */
-    long bytesSentOfCurrentWrite() {
+    @Override
+    public long bytesSentOfCurrentWrite() {
         ChannelOutboundBuffer unsent = netty.channel().unsafe().outboundBuffer();
         return unsent == null ? 0 : unsent.currentProgress();
     }
 
-    /** Closes without waiting until the client has read everything. */
-    void close() {
+    @Override
+    public void close() {
         netty.close();
+    }
+
+    @Override
+    public void closeAfter(long millis) {
+        netty.executor().schedule(this::close, millis, TimeUnit.MILLISECONDS);
     }
 }

@@ -80,7 +80,11 @@ final class KafkaVerticle extends VerticleBase {
     private void serve(NetSocket socket) {
         ConnectionCounts counts = shared.counts();
         counts.opened();
-        var connection = new KafkaConnection(socket, context, shared);
+        var connection =
+                new KafkaConnection(
+                        new KafkaSocket(socket),
+                        task -> context.runOnContext(turn -> task.run()),
+                        shared);
         if (connections.isEmpty()) {
             checkTimer =
                     vertx.setPeriodic(

@@ -1,6 +1,5 @@
 package io.walrus.node.kafka;
 
-import io.vertx.core.Context;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.errors.ApiException;
@@ -68,7 +68,7 @@ final class RequestRunner {
     private final RequestLimits limits;
     private final Authentication authentication;
     private final Client client;
-    private final Context eventLoop;
+    private final Executor eventLoop;
     private final String connectionId;
     private final SecurityProtocol security;
     private final ListenerName listener;
@@ -78,7 +78,7 @@ final class RequestRunner {
             RequestLimits limits,
             Authentication authentication,
             Client client,
-            Context eventLoop) {
+            Executor eventLoop) {
         this.apis = apis;
         this.limits = limits;
         this.authentication = authentication;
@@ -94,34 +94,42 @@ final class RequestRunner {
         this.listener = ListenerName.forSecurityProtocol(security);
     }
 
-    /** Starts a request on the event loop, and reports its result once, on any thread. */
-    void run(Frame frame, Consumer<Result> done) {
-        if (authentication.expectsRawToken()) {
-            done.accept(
-                    authentication
-                            .accept(frame.bytes())
-                            .map(Result::close)
-                            .orElseGet(() -> new Result(List.of(ByteBuffer.allocate(4)), null)));
-            return;
-        }
-        KafkaRequest request;
+    /**
+     * Starts a request on the event loop, and reports its result once, on any thread. The request's
+     * memory is released after that, however the request ends.
+     *
+     * @param holdsBack see {@link KafkaRequest#holdsBack}
+     */
+    void run(Frame frame, Consumer<Boolean> holdsBack, Consumer<Result> done) {
+        var unused = frame.memory().closeAfter(() -> start(frame, holdsBack).thenAccept(done));
+    }
+
+    private CompletionStage<Result> start(Frame frame, Consumer<Boolean> holdsBack) {
         try {
-            request = parse(frame);
+            if (authentication.expectsRawToken()) {
+                return CompletableFuture.completedStage(
+                        authentication
+                                .accept(frame.bytes())
+                                .map(Result::close)
+                                .orElseGet(
+                                        () -> new Result(List.of(ByteBuffer.allocate(4)), null)));
+            }
+            KafkaRequest request = parse(frame, holdsBack);
+            Result ofConnection = answerHere(request);
+            return ofConnection != null
+                    ? CompletableFuture.completedStage(ofConnection)
+                    : handle(request).handle((reply, failure) -> resultOf(request, reply, failure));
         } catch (InvalidRequestException malformed) {
-            done.accept(Result.close(String.valueOf(malformed.getMessage())));
-            return;
-        }
-        Result ofConnection = answerHere(request);
-        if (ofConnection != null) {
-            done.accept(ofConnection);
-        } else {
-            handle(request)
-                    .whenComplete(
-                            (reply, failure) -> done.accept(resultOf(request, reply, failure)));
+            return CompletableFuture.completedStage(
+                    Result.close(String.valueOf(malformed.getMessage())));
+        } catch (RuntimeException | Error thrown) {
+            OutOfMemory.check(thrown);
+            LOG.log(System.Logger.Level.ERROR, "a Kafka request failed unexpectedly", thrown);
+            return CompletableFuture.completedStage(Result.close("a request failed: " + thrown));
         }
     }
 
-    private KafkaRequest parse(Frame frame) {
+    private KafkaRequest parse(Frame frame, Consumer<Boolean> holdsBack) {
         ByteBuffer bytes = frame.bytes();
         short id = bytes.getShort(0);
         short version = bytes.getShort(2);
@@ -145,13 +153,15 @@ final class RequestRunner {
                             ? AbstractRequest.parseRequest(key, version, reader).request
                             : new ApiVersionsRequest(
                                     new ApiVersionsRequestData(), (short) 0, version);
-            frame.reserveExactly(RequestLimits.memoryOf(frame.length(), reader.fields()));
+            frame.memory().resize(RequestLimits.memoryOf(frame.length(), reader.fields()));
             return new KafkaRequest(
                     contextOf(new RequestHeader(header, headerVersion)),
                     body,
                     authentication,
                     eventLoop,
-                    client.connected());
+                    client.connected(),
+                    frame.memory(),
+                    holdsBack);
         } catch (RuntimeException malformed) {
             throw new InvalidRequestException(
                     "cannot parse version %d of a %s request: %s"

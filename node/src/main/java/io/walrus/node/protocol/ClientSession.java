@@ -10,6 +10,7 @@ import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
@@ -47,7 +48,11 @@ final class ClientSession {
     private final NettyChannel channel;
     private final Context context;
     private final RequestIntake intake;
-    private final ReplyAccount replies;
+    private final Reservation replies;
+
+    /** Holds no bytes, and only waits while the budget for replies is exceeded. */
+    private final Reservation replyTurn;
+
     private final NodeMemory memory;
     private final ConnectionCounts counts;
     private final RequestDispatcher dispatcher;
@@ -73,8 +78,6 @@ final class ClientSession {
 
     /** The bytes that were written to the socket and that it has not sent yet. */
     private long unsentBytes;
-
-    private boolean isWaitingForReplyMemory;
 
     /**
      * Further requests were dropped for lack of memory; it closes once the earlier ones are
@@ -115,8 +118,14 @@ final class ClientSession {
         this.channel = new NettyChannel(socket);
         this.context = context;
         this.intake =
-                new RequestIntake(options.frameBytesMax(), memory, context, this::afterSettling);
+                new RequestIntake(
+                        options.frameBytesMax(),
+                        memory,
+                        dispatcher.memory(),
+                        context,
+                        this::afterSettling);
         this.replies = dispatcher.replies();
+        this.replyTurn = dispatcher.memory().newReservation(replies.budget());
         this.memory = memory;
         this.counts = counts;
         this.dispatcher = dispatcher;
@@ -237,17 +246,8 @@ final class ClientSession {
         if (isPeer || batch.group != Verb.Group.READ_ONLY || budget.freeBytes() >= 0) {
             return true;
         }
-        if (!isWaitingForReplyMemory) {
-            isWaitingForReplyMemory = true;
-            budget.reserveLater(
-                    0,
-                    true,
-                    () ->
-                            context.runOnContext(
-                                    turn -> {
-                                        isWaitingForReplyMemory = false;
-                                        afterSettling();
-                                    }));
+        if (!replyTurn.isWaiting()) {
+            replyTurn.addLater(0, true, () -> context.runOnContext(flushLater));
         }
         return false;
     }
@@ -426,7 +426,7 @@ final class ClientSession {
                                 || unsentBytes > 0
                                 || intake.pendingBytes() > 0
                                 || isWaitingForClient()
-                                || requestMemoryBytes > RequestBatch.SMALL_BYTES_MAX);
+                                || requestMemoryBytes > NodeMemory.SMALL_BYTES_MAX);
         return !isActive;
     }
 
@@ -452,7 +452,7 @@ final class ClientSession {
                 || intake.pendingBytes() > 0 && !paused
                 || first != null
                         && first.isAtLongPoll()
-                        && requestMemoryBytes > RequestBatch.SMALL_BYTES_MAX;
+                        && requestMemoryBytes > NodeMemory.SMALL_BYTES_MAX;
     }
 
     private boolean holdsWantedMemory() {
@@ -503,12 +503,13 @@ final class ClientSession {
         closing = true;
         dispatcher.leave();
         // Requests that are still running keep their memory until they end.
-        unanswered.stream().filter(RequestBatch::isSettled).toList().forEach(RequestBatch::release);
-        waiting.forEach(RequestBatch::release);
+        unanswered.stream()
+                .filter(batch -> !batch.isSettled())
+                .forEach(batch -> batch.moveMemoryTo(memory.owner()));
         unanswered.clear();
         waiting.clear();
         intake.close();
-        replies.close();
+        dispatcher.memory().close();
         if (paused) {
             setPaused(false);
         }

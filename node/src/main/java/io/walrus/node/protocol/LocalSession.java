@@ -6,8 +6,8 @@ import io.vertx.core.Promise;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.routing.ReplyMemory;
-import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -83,6 +83,10 @@ final class LocalSession {
                                                             opened.result(),
                                                             new AccessGate(AccessRules::open),
                                                             false);
+                                    if (dispatcher != null) {
+                                        finished.future()
+                                                .onComplete(done -> dispatcher.memory().close());
+                                    }
                                     takeArrived();
                                 }));
     }
@@ -193,21 +197,22 @@ final class LocalSession {
             return !isWaitingForMemory;
         }
         long bytes = batch.memoryFor(batch.bytes);
-        MemoryBudget granting = RequestIntake.tryReserve(memory, bytes, inFlightBytes);
-        if (granting != null) {
-            batch.hold(granting, bytes);
+        Reservation granted = memory.tryReserveRequest(dispatcher.memory(), bytes, inFlightBytes);
+        if (granted != null) {
+            batch.hold(granted);
             return true;
         }
         isWaitingForMemory = true;
-        MemoryBudget general = memory.budget(NodeMemory.Use.REQUESTS);
-        general.reserveLater(
+        Reservation awaited =
+                dispatcher.memory().newReservation(memory.budget(NodeMemory.Use.REQUESTS));
+        awaited.addLater(
                 bytes,
                 true,
                 () ->
                         context.runOnContext(
                                 turn -> {
                                     isWaitingForMemory = false;
-                                    batch.hold(general, bytes);
+                                    batch.hold(awaited);
                                     startWaiting();
                                 }));
         return false;

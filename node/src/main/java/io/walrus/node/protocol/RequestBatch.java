@@ -3,6 +3,9 @@ package io.walrus.node.protocol;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
@@ -11,6 +14,7 @@ import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Successive requests of one socket read that may run at the same time, and their replies.
@@ -28,12 +32,6 @@ final class RequestBatch {
 
     private static final int APPENDS_MAX = 4_096;
 
-    /** An entry is in memory as it was received, as it is stored, and as it is replicated. */
-    static final int COPIES = 3;
-
-    /** The memory up to which the unanswered requests of a connection count as small. */
-    static final int SMALL_BYTES_MAX = 64 << 10;
-
     /** The objects that represent a request, or an entry in it. */
     private static final int OBJECT_BYTES = 128;
 
@@ -44,7 +42,7 @@ final class RequestBatch {
     private int settled;
     private int written;
     private final int entries;
-    private MemoryBudget budget;
+    private @Nullable Reservation reservation;
     private long heldBytes;
 
     RequestBatch(Verb.Group group, List<Request> requests) {
@@ -117,19 +115,27 @@ final class RequestBatch {
     /** Divides a batch that has not started after that many requests; the rest holds its memory. */
     List<RequestBatch> splitAfter(int count) {
         var rest = new RequestBatch(group, List.copyOf(requests.subList(count, size())));
-        rest.hold(budget, heldBytes);
+        rest.reservation = reservation;
+        rest.heldBytes = heldBytes;
         return List.of(new RequestBatch(group, requests.subList(0, count)), rest);
     }
 
     /** The memory that the batch needs until it is answered, if it has that many bytes. */
     long memoryFor(long wireBytes) {
-        return COPIES * wireBytes + (long) OBJECT_BYTES * (size() + entries);
+        return NodeMemory.COPIES * wireBytes + (long) OBJECT_BYTES * (size() + entries);
     }
 
     /** Takes over a reservation, until {@link #release}. */
-    void hold(MemoryBudget reservedIn, long reservedBytes) {
-        budget = reservedIn;
-        heldBytes = reservedBytes;
+    void hold(Reservation reserved) {
+        reservation = reserved;
+        heldBytes = reserved.bytes();
+    }
+
+    /** Keeps its memory beyond the end of its connection. */
+    void moveMemoryTo(MemoryOwner owner) {
+        if (reservation != null) {
+            reservation.moveTo(owner);
+        }
     }
 
     long heldBytes() {
@@ -137,15 +143,16 @@ final class RequestBatch {
     }
 
     boolean holds(MemoryBudget other) {
-        return heldBytes > 0 && budget == other;
+        return reservation != null && reservation.budget() == other;
     }
 
     /** Releases its memory, if it still holds any, and returns how much that was. */
     long release() {
         long released = heldBytes;
         heldBytes = 0;
-        if (released > 0) {
-            budget.release(released);
+        if (reservation != null) {
+            reservation.close();
+            reservation = null;
         }
         return released;
     }

@@ -9,8 +9,10 @@ import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.ClientRequests;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.Router;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -44,7 +46,8 @@ final class RequestDispatcher {
     private final ProtocolVerticle.Services services;
     private final Router router;
     private final NodeReports reports;
-    private final ReplyAccount replies;
+    private final MemoryOwner memory = new MemoryOwner();
+    private final Reservation replies;
     private final boolean ownsBuffers;
     private Runnable whenPeer = () -> {};
 
@@ -71,7 +74,7 @@ final class RequestDispatcher {
             AccessGate gate,
             boolean ownsBuffers) {
         this.ownsBuffers = ownsBuffers;
-        this.replies = new ReplyAccount(services.memory().budget(NodeMemory.Use.REPLIES));
+        this.replies = memory.newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
         this.context = context;
         this.services = services;
         this.gate = gate;
@@ -86,8 +89,13 @@ final class RequestDispatcher {
         whenPeer = callback;
     }
 
+    /** Owns the memory of the connection. The session closes it when the connection ends. */
+    MemoryOwner memory() {
+        return memory;
+    }
+
     /** Each reply is added here when it is produced; the session removes it when it is sent. */
-    ReplyAccount replies() {
+    Reservation replies() {
         return replies;
     }
 
@@ -110,6 +118,10 @@ final class RequestDispatcher {
             } else {
                 startAllowed(batch, settle, afterwards);
             }
+        } catch (RuntimeException | Error thrown) {
+            // The batch will never be settled.
+            batch.release();
+            throw thrown;
         } finally {
             starting = null;
         }
@@ -330,7 +342,7 @@ final class RequestDispatcher {
         if (services.isPeerToken(token)) {
             isPeer = true;
             gate = new AccessGate(AccessRules::open);
-            replies.moveTo(services.memory().budget(NodeMemory.Use.PEERS));
+            replies.chargeTo(services.memory().budget(NodeMemory.Use.PEERS));
             whenPeer.run();
             return Reply.ok();
         }

@@ -3,13 +3,16 @@ package io.walrus.node.protocol;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +26,16 @@ final class RequestIntake {
 
     private final RequestParser parser;
     private final NodeMemory memory;
+    private final MemoryOwner connection;
     private final Context context;
     private final Runnable unblocked;
     private final Deque<Buffer> unparsed = new ArrayDeque<>();
 
-    /** Where {@link #coveredBytes} are reserved. */
-    private MemoryBudget budget;
+    /** Is charged for {@link #parkedBytes}. */
+    private final Reservation parked;
+
+    /** Is charged for {@link #coveredBytes}; null if that is 0. */
+    private @Nullable Reservation cover;
 
     /** The bytes on the wire, from the start of the incomplete frame, that have a reservation. */
     private long coveredBytes;
@@ -43,12 +50,18 @@ final class RequestIntake {
     /**
      * @param unblocked runs on the event loop when the memory that it waited for is reserved
      */
-    RequestIntake(int frameBytesMax, NodeMemory memory, Context context, Runnable unblocked) {
+    RequestIntake(
+            int frameBytesMax,
+            NodeMemory memory,
+            MemoryOwner connection,
+            Context context,
+            Runnable unblocked) {
         this.parser = new RequestParser(frameBytesMax);
         this.memory = memory;
         this.context = context;
         this.unblocked = unblocked;
-        this.budget = memory.budget(Use.REQUESTS);
+        this.connection = connection;
+        this.parked = connection.newReservation(memory.budget(Use.UNPARSED));
     }
 
     /** The connection belongs to another node, which has a budget and a frame limit of its own. */
@@ -64,7 +77,7 @@ final class RequestIntake {
     }
 
     /**
-     * Parses the next read. The caller must release the batches.
+     * Parses the next read. The memory of its batches belongs to the connection.
      *
      * @param inFlightBytes the memory of the connection's unanswered requests
      * @return the requests that the read completes; null if there is no read, or no memory for it
@@ -105,93 +118,86 @@ final class RequestIntake {
         List<RequestBatch> batches = RequestBatch.split(requests);
         // The requests are slices of the read, which lives until the last of them is answered.
         long wireBytes = before + read.length() - parser.pendingBytes();
-        for (int i = 0; i < batches.size(); i++) {
-            RequestBatch batch = batches.get(i);
-            long bytes = batch.memoryFor(i == batches.size() - 1 ? wireBytes : 0);
-            budget.reserve(bytes);
-            batch.hold(budget, bytes);
+        Reservation covering = Objects.requireNonNull(cover);
+        cover = null;
+        coveredBytes = 0;
+        int last = batches.size() - 1;
+        for (int i = 0; i < last; i++) {
+            Reservation own = connection.newReservation(covering.budget());
+            own.add(batches.get(i).memoryFor(0));
+            batches.get(i).hold(own);
         }
-        cover(budget, 0);
+        covering.resize(batches.get(last).memoryFor(wireBytes));
+        batches.get(last).hold(covering);
         return batches;
     }
 
     private boolean tryCover(long wireBytes, long inFlightBytes) {
-        long bytes = RequestBatch.COPIES * wireBytes;
-        MemoryBudget granting =
+        long bytes = NodeMemory.COPIES * wireBytes;
+        Reservation granted =
                 isPeer
                         ? tryReserveForPeer(bytes, inFlightBytes)
-                        : tryReserve(memory, bytes, inFlightBytes);
-        if (granting != null) {
-            cover(granting, wireBytes);
+                        : memory.tryReserveRequest(connection, bytes, inFlightBytes);
+        if (granted != null) {
+            cover(granted, wireBytes);
         }
-        return granting != null;
-    }
-
-    /** Reserves memory for requests of a client; returns the budget that has granted it, if any. */
-    static @Nullable MemoryBudget tryReserve(NodeMemory memory, long bytes, long inFlightBytes) {
-        MemoryBudget small = memory.budget(Use.SMALL_REQUESTS);
-        if (inFlightBytes + bytes <= RequestBatch.SMALL_BYTES_MAX && small.tryReserve(bytes)) {
-            return small;
-        }
-        MemoryBudget general = memory.budget(Use.REQUESTS);
-        return general.tryReserve(bytes) ? general : null;
+        return granted != null;
     }
 
     /**
      * Another node only ever waits for its own connection's requests. If it waited for those of
      * other connections, appends that nodes forward to each other could block their replication.
      */
-    private @Nullable MemoryBudget tryReserveForPeer(long bytes, long inFlightBytes) {
-        MemoryBudget peers = memory.budget(Use.PEERS);
+    private @Nullable Reservation tryReserveForPeer(long bytes, long inFlightBytes) {
+        Reservation reserved = connection.newReservation(memory.budget(Use.PEERS));
         if (inFlightBytes == 0) {
-            peers.reserve(bytes);
-            return peers;
+            reserved.add(bytes);
+        } else if (!reserved.tryAdd(bytes)) {
+            reserved.close();
+            return null;
         }
-        return peers.tryReserve(bytes) ? peers : null;
+        return reserved;
     }
 
-    /** Replaces the reservation with one that has just been made. */
-    private void cover(MemoryBudget granting, long wireBytes) {
-        MemoryBudget before = budget;
-        long released = RequestBatch.COPIES * coveredBytes;
-        budget = granting;
+    /** Replaces the reservation with one that has just been made, or with none. */
+    private void cover(@Nullable Reservation granted, long wireBytes) {
+        Reservation before = cover;
+        cover = granted;
         coveredBytes = wireBytes;
-        if (released > 0) {
-            before.release(released);
+        if (before != null) {
+            before.close();
         }
     }
 
     private void block(long wantedBytes) {
-        cover(budget, 0);
+        cover(null, 0);
         if (!isBlocked()) {
             parser.trim();
         }
         park(parser.pendingBytes() + unparsed.stream().mapToLong(Buffer::length).sum());
         if (!isWaiting && !isPeer) {
             isWaiting = true;
-            MemoryBudget general = memory.budget(Use.REQUESTS);
-            general.reserveLater(
-                    RequestBatch.COPIES * wantedBytes,
+            Reservation awaited = connection.newReservation(memory.budget(Use.REQUESTS));
+            awaited.addLater(
+                    NodeMemory.COPIES * wantedBytes,
                     true,
-                    () -> context.runOnContext(turn -> granted(general, wantedBytes)));
+                    () -> context.runOnContext(turn -> granted(awaited, wantedBytes)));
         }
     }
 
-    private void granted(MemoryBudget granting, long wireBytes) {
+    private void granted(Reservation granted, long wireBytes) {
         isWaiting = false;
-        cover(granting, wireBytes);
         if (isClosed) {
-            cover(granting, 0);
+            granted.close();
         } else {
+            cover(granted, wireBytes);
             unblocked.run();
         }
     }
 
     private void park(long bytes) {
         if (bytes != parkedBytes) {
-            MemoryBudget parked = memory.budget(Use.UNPARSED);
-            parked.reserve(bytes);
-            parked.release(parkedBytes);
+            parked.resize(bytes);
             parkedBytes = bytes;
         }
     }
@@ -213,7 +219,7 @@ final class RequestIntake {
 
     /** Whether an incomplete frame holds memory of that budget. */
     boolean holds(MemoryBudget other) {
-        return coveredBytes > 0 && budget == other;
+        return cover != null && cover.budget() == other;
     }
 
     /** Drops what has not been parsed, and releases its memory. */
@@ -222,6 +228,6 @@ final class RequestIntake {
         unparsed.clear();
         parser.discard();
         park(0);
-        cover(budget, 0);
+        cover(null, 0);
     }
 }

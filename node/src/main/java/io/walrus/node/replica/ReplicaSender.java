@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Reply;
@@ -139,8 +140,14 @@ final class ReplicaSender {
         int now = attempt;
         next = to;
         inFlightBytes += bytes;
-        budget.reserve(bytes);
-        line.send(offset, entries).onComplete(result -> answered(now, offset, to, bytes, result));
+        Future<Reply> answer = line.send(offset, entries);
+        Reservation reserved = budget.newReservation();
+        reserved.add(bytes);
+        answer.onComplete(
+                result -> {
+                    reserved.close();
+                    answered(now, offset, to, bytes, result);
+                });
     }
 
     /**
@@ -152,7 +159,6 @@ final class ReplicaSender {
         long has = result.result() instanceof Reply.Place place ? place.offset() : -1;
         boolean isConfirmed;
         boolean isOpen;
-        budget.release(bytes);
         synchronized (this) {
             inFlightBytes -= bytes;
             isConfirmed = has >= to && from <= confirmed;

@@ -25,10 +25,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -45,7 +46,7 @@ public final class RecordReads {
     private final SegmentStore store;
     private final SegmentReader reads;
     private final SharedCursors cursors;
-    private final Map<String, Set<Runnable>> watchersByTopic = new ConcurrentHashMap<>();
+    private final Map<String, Queue<Runnable>> watchersByTopic = new ConcurrentHashMap<>();
 
     RecordReads(
             LeaseHolder self,
@@ -146,7 +147,8 @@ public final class RecordReads {
         watchersByTopic.compute(
                 topic,
                 (name, watchers) -> {
-                    Set<Runnable> all = watchers == null ? ConcurrentHashMap.newKeySet() : watchers;
+                    Queue<Runnable> all =
+                            watchers == null ? new ConcurrentLinkedQueue<>() : watchers;
                     all.add(watcher);
                     return all;
                 });
@@ -160,7 +162,7 @@ public final class RecordReads {
     }
 
     void wake(String topic) {
-        Set<Runnable> watchers = watchersByTopic.get(topic);
+        Queue<Runnable> watchers = watchersByTopic.get(topic);
         if (watchers != null) {
             watchers.forEach(Runnable::run);
         }

@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
@@ -74,7 +75,7 @@ public final class ReplyMemory {
     void admit(RoutedRequest request, Consumer<RoutedRequest> handler) {
         int asked = bytesAskedBy(request.command());
         int capped = (int) Math.min(asked, budget.limitBytes() / 4);
-        if (asked == 0 || request.answer() instanceof Reservation) {
+        if (asked == 0 || request.answer() instanceof Attempt) {
             handler.accept(request);
         } else if (request.isForwarded()) {
             // The other node has reserved memory for it, and must not wait for this node's clients.
@@ -91,20 +92,21 @@ public final class ReplyMemory {
         int allowed =
                 (int) Math.min(asked, Math.max(SHORT_REPLY_BYTES, bytesForFullReplies(budget)));
         // A reply has at least one entry, however large.
-        var reservation = new Reservation(request, Math.max(allowed, memory.entryBytesMax()));
-        RoutedRequest reserved = request.with(limited(request.command(), allowed), reservation);
-        if (budget.tryReserve(reservation.bytes)) {
-            handler.accept(reserved);
+        long bytes = Math.max(allowed, memory.entryBytesMax());
+        var attempt = new Attempt(request);
+        RoutedRequest reserved = request.with(limited(request.command(), allowed), attempt);
+        if (attempt.reservation.tryAdd(bytes)) {
+            attempt.start(reserved, handler);
             return;
         }
-        budget.reserveLater(
-                reservation.bytes,
+        attempt.reservation.addLater(
+                bytes,
                 !(request.command() instanceof GroupCommand),
                 () -> {
                     if (request.isConnected().getAsBoolean()) {
-                        handler.accept(reserved);
+                        attempt.start(reserved, handler);
                     } else {
-                        reservation.accept(Reply.empty());
+                        attempt.accept(Reply.empty());
                     }
                 });
     }
@@ -113,9 +115,9 @@ public final class ReplyMemory {
      * Releases what was reserved for a request that has to wait, and returns it as it was before.
      */
     static RoutedRequest release(RoutedRequest request) {
-        if (request.answer() instanceof Reservation reservation) {
-            reservation.release();
-            return reservation.original;
+        if (request.answer() instanceof Attempt attempt) {
+            attempt.reservation.close();
+            return attempt.original;
         }
         return request;
     }
@@ -194,13 +196,22 @@ public final class ReplyMemory {
     }
 
     /** Passes the reply on, and then releases the memory that was reserved for it. */
-    private final class Reservation implements Consumer<Reply> {
-        private final RoutedRequest original;
-        private final long bytes;
+    private final class Attempt implements Consumer<Reply> {
 
-        Reservation(RoutedRequest original, long bytes) {
+        private final RoutedRequest original;
+        private final Reservation reservation = budget.newReservation();
+
+        Attempt(RoutedRequest original) {
             this.original = original;
-            this.bytes = bytes;
+        }
+
+        void start(RoutedRequest reserved, Consumer<RoutedRequest> handler) {
+            try {
+                handler.accept(reserved);
+            } catch (RuntimeException | Error thrown) {
+                reservation.close();
+                throw thrown;
+            }
         }
 
         @Override
@@ -213,12 +224,8 @@ public final class ReplyMemory {
             try {
                 original.answer().accept(reply);
             } finally {
-                release();
+                reservation.close();
             }
-        }
-
-        void release() {
-            budget.release(bytes);
         }
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.spi;
 
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataService;
@@ -28,7 +27,6 @@ public interface KafkaFrontEnd {
      * @param connections counts the connections of the native port and the Kafka port together
      */
     record Node(
-            Vertx vertx,
             LeaseHolder self,
             DataPlane plane,
             MetadataService metadata,

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number of bytes that callers reserve before they allocate memory, and release afterwards.
- * {@link NodeMemory} has the budgets of a node.
+ * A number of bytes that callers reserve before they allocate memory, through a {@link
+ * Reservation}. {@link NodeMemory} has the budgets of a node.
  *
  * <p>Thread-safe; nothing blocks. The lock guards the queue of waiters and is taken only while
  * there are waiters.
@@ -16,9 +16,10 @@ public final class MemoryBudget {
 
     private static final System.Logger LOG = System.getLogger(MemoryBudget.class.getName());
 
-    private record Waiter(long bytes, boolean mayOvertake, Runnable granted) {}
+    record Waiter(long bytes, boolean mayOvertake, Runnable granted) {}
 
     private final long limitBytes;
+    private final MemoryOwner node;
     private final AtomicLong usedBytes = new AtomicLong();
     private final Deque<Waiter> waiters = new ArrayDeque<>();
 
@@ -29,38 +30,44 @@ public final class MemoryBudget {
     private boolean isNewestNext;
 
     public MemoryBudget(long limitBytes) {
-        this.limitBytes = limitBytes;
+        this(limitBytes, new MemoryOwner());
     }
 
-    /** Reserves the bytes if they fit and no caller is waiting; returns whether it did. */
-    public boolean tryReserve(long bytes) {
+    MemoryBudget(long limitBytes, MemoryOwner node) {
+        this.limitBytes = limitBytes;
+        this.node = node;
+    }
+
+    /** Returns an empty reservation for work that belongs to the node, and not to a connection. */
+    public Reservation newReservation() {
+        return node.newReservation(this);
+    }
+
+    boolean tryReserve(long bytes) {
         return waiting == 0 && reserveIfUsedAtMost(limitBytes - bytes, bytes);
     }
 
-    /** Reserves the bytes even beyond the limit, for memory that is allocated already. */
-    public void reserve(long bytes) {
+    void reserve(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    /**
-     * Reserves the bytes as soon as they fit. More bytes than the limit are granted once the budget
-     * is nearly unused.
-     *
-     * @param mayOvertake whether it may be served before earlier waiters. Every second grant goes
-     *     to the newest waiter if it allows that, so that a backlog of stalled clients does not
-     *     lock out a healthy one
-     * @param granted runs once the bytes are reserved, on this thread or on one that releases some
-     */
-    public void reserveLater(long bytes, boolean mayOvertake, Runnable granted) {
-        synchronized (this) {
-            waiters.add(new Waiter(bytes, mayOvertake, granted));
-            waiting++;
+    /** Call {@link #grant} afterwards, without holding a lock. */
+    synchronized Waiter enqueue(long bytes, boolean mayOvertake, Runnable granted) {
+        var waiter = new Waiter(bytes, mayOvertake, granted);
+        waiters.add(waiter);
+        waiting++;
+        return waiter;
+    }
+
+    /** Does nothing if the waiter is being served. Call {@link #release} afterwards. */
+    synchronized void cancel(Waiter waiter) {
+        if (waiters.remove(waiter)) {
+            waiting--;
         }
-        grant();
     }
 
     /** Returns reserved bytes, and runs the waiters that fit now. */
-    public void release(long bytes) {
+    void release(long bytes) {
         usedBytes.addAndGet(-bytes);
         if (waiting > 0) {
             grant();
@@ -86,7 +93,7 @@ public final class MemoryBudget {
     }
 
     /** One thread at a time runs the callbacks, in a loop, because they may release memory. */
-    private void grant() {
+    void grant() {
         Waiter next = firstToRun();
         while (next != null) {
             try {

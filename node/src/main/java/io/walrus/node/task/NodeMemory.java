@@ -4,6 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that a node spends on requests, replies and read-ahead, across all its connections.
@@ -14,14 +15,22 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class NodeMemory {
 
+    /** An entry is in memory as it was received, as it is stored, and as it is sent on. */
+    public static final int COPIES = 3;
+
+    /** The memory up to which the unanswered requests of a connection count as small. */
+    public static final int SMALL_BYTES_MAX = 64 << 10;
+
     /** What memory is spent on, with its share in sixteenths. */
     public enum Use {
         /** Bytes that were read from a socket and wait for memory to be parsed in. */
-        UNPARSED(3),
+        UNPARSED(2),
         /** Requests of connections that have little in flight; large ones cannot block these. */
         SMALL_REQUESTS(1),
         /** All other requests of clients, from their first bytes until they are answered. */
         REQUESTS(4),
+        /** Kafka batches in their decompressed form, if the shares for requests have no room. */
+        BATCHES(1),
         /** Replies to clients, from before their entries are read until they are sent. */
         REPLIES(4),
         /** Entries that groups have read before a worker asked for them. */
@@ -39,6 +48,7 @@ public final class NodeMemory {
     }
 
     private final Map<Use, MemoryBudget> budgets = new EnumMap<>(Use.class);
+    private final MemoryOwner owner = new MemoryOwner();
     private final AtomicLong entryBytesMax;
 
     /**
@@ -47,7 +57,7 @@ public final class NodeMemory {
      */
     public NodeMemory(long limitBytes, int frameBytesMax) {
         for (Use use : Use.values()) {
-            budgets.put(use, new MemoryBudget(limitBytes / 16 * use.sixteenths));
+            budgets.put(use, new MemoryBudget(limitBytes / 16 * use.sixteenths, owner));
         }
         // A high frame limit alone must not make the node serve one read at a time.
         entryBytesMax =
@@ -64,6 +74,46 @@ public final class NodeMemory {
 
     public MemoryBudget budget(Use use) {
         return Objects.requireNonNull(budgets.get(use));
+    }
+
+    /**
+     * Owns the node's background work, and the requests that are still running when their
+     * connection ends. The node closes it once it has stopped, since that work can no longer
+     * finish.
+     */
+    public MemoryOwner owner() {
+        return owner;
+    }
+
+    /**
+     * Reserves memory for a client's request if there is room now.
+     *
+     * @param inFlightBytes what the connection's other requests hold
+     */
+    public @Nullable Reservation tryReserveRequest(
+            MemoryOwner client, long bytes, long inFlightBytes) {
+        boolean isSmall = inFlightBytes + bytes <= SMALL_BYTES_MAX;
+        Reservation reservation =
+                client.newReservation(budget(isSmall ? Use.SMALL_REQUESTS : Use.REQUESTS));
+        if (reservation.tryAdd(bytes)) {
+            return reservation;
+        }
+        if (isSmall) {
+            reservation.chargeTo(budget(Use.REQUESTS));
+            if (reservation.tryAdd(bytes)) {
+                return reservation;
+            }
+        }
+        reservation.close();
+        return null;
+    }
+
+    /** The reserved bytes of each use that is not at zero. */
+    public Map<Use, Long> usedBytes() {
+        var used = new EnumMap<Use, Long>(Use.class);
+        budgets.forEach((use, budget) -> used.put(use, budget.usedBytes()));
+        used.values().removeIf(bytes -> bytes == 0);
+        return used;
     }
 
     /** The size to expect of an entry that has not been read yet. */

@@ -58,7 +58,7 @@ class GroupMemoryTest {
     void groupWithoutBudgetReadsOnlyWhatItsWorkerAsksFor() {
         group.set(0);
         group.put(500, ENTRY);
-        group.budget.reserve(group.budget.limitBytes());
+        group.budget.newReservation().add(group.budget.limitBytes());
 
         assertThat(group.take(2)).hasSize(2);
         assertThat(group.take(100, 35_000, 1_000)).hasSize(3);

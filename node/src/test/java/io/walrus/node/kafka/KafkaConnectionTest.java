@@ -18,6 +18,7 @@ import io.walrus.node.protocol.ProtocolOptions;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -216,13 +217,14 @@ class KafkaConnectionTest {
     @Test
     void requestWaitsForMemory() throws Exception {
         MemoryBudget requests = memory.budget(NodeMemory.Use.REQUESTS);
-        requests.reserve(requests.limitBytes());
+        Reservation all = requests.newReservation();
+        all.add(requests.limitBytes());
         byte[] frame = RawKafkaClient.frame(produce(0, 100_000), PRODUCE);
         RawKafkaClient client = connect();
         client.write(Arrays.copyOf(frame, 1_000));
         until(() -> requests.waiting() == 1);
 
-        requests.release(requests.limitBytes());
+        all.close();
         client.write(Arrays.copyOfRange(frame, 1_000, frame.length));
 
         Call call = nextCall();

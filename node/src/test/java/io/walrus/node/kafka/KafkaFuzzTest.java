@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.vertx.core.Context;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
 import io.walrus.node.access.AccessRules;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -21,16 +20,6 @@ import org.junit.jupiter.api.Test;
 class KafkaFuzzTest {
 
     private static final ApiTable NO_APIS = new ApiTable(List.of());
-
-    /** Only handlers use a request's event loop, and there are none. */
-    private static final Context NO_EVENT_LOOP =
-            (Context)
-                    Proxy.newProxyInstance(
-                            Context.class.getClassLoader(),
-                            new Class<?>[] {Context.class},
-                            (proxy, method, arguments) -> {
-                                throw new AssertionError(method);
-                            });
 
     @Test
     void anyStreamIsAnsweredOrRefused() {
@@ -49,7 +38,8 @@ class KafkaFuzzTest {
         private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10);
         private final RequestLimits limits = new RequestLimits(4 << 10, 1 << 10);
         private final Authentication authentication = new Authentication(AccessRules::open);
-        private final FrameReader reader = new FrameReader(this, limits, memory, Runnable::run);
+        private final FrameReader reader =
+                new FrameReader(this, limits, memory, new MemoryOwner(), Runnable::run);
         private final RequestRunner runner =
                 new RequestRunner(
                         NO_APIS,
@@ -59,7 +49,7 @@ class KafkaFuzzTest {
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
                                 false,
                                 () -> true),
-                        NO_EVENT_LOOP);
+                        Runnable::run);
         private final List<ByteBuffer> replies = new ArrayList<>();
 
         List<ByteBuffer> feed(byte[] stream, int readBytes) {
@@ -80,8 +70,7 @@ class KafkaFuzzTest {
         @Override
         public void onFrame(Frame frame) {
             var outcome = new AtomicReference<RequestRunner.Result>();
-            runner.run(frame, outcome::set);
-            frame.release();
+            runner.run(frame, holdsBack -> {}, outcome::set);
             RequestRunner.Result result = outcome.get();
             assertThat(result).isNotNull();
             if (!result.reply().isEmpty()) {

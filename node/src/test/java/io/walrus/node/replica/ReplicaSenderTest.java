@@ -57,7 +57,7 @@ final class ReplicaSenderTest {
 
     @Test
     void sendsOneWriteAtATimeWhileOtherSendersHoldTheBudget() {
-        budget.reserve(budget.limitBytes());
+        budget.newReservation().add(budget.limitBytes());
         write(3);
         write(2);
         assertThat(network).hasSize(1);

@@ -72,7 +72,8 @@ class MemoryBudgetTest {
     void waitersThatReleaseAtOnceDoNotOverflowTheStack() {
         budget.reserve(100);
         for (int i = 0; i < 100_000; i++) {
-            budget.reserveLater(100, false, () -> budget.release(100));
+            Reservation next = budget.newReservation();
+            next.addLater(100, false, next::close);
         }
 
         budget.release(100);
@@ -84,12 +85,13 @@ class MemoryBudgetTest {
     @Test
     void waiterThatThrowsDoesNotBlockTheOthers() {
         budget.reserve(100);
-        budget.reserveLater(
-                10,
-                false,
-                () -> {
-                    throw new IllegalStateException("thrown by a test");
-                });
+        budget.newReservation()
+                .addLater(
+                        10,
+                        false,
+                        () -> {
+                            throw new IllegalStateException("thrown by a test");
+                        });
         waitFor(10, false, "next");
 
         budget.release(100);
@@ -115,6 +117,6 @@ class MemoryBudgetTest {
     }
 
     private void waitFor(long bytes, boolean mayOvertake, String name) {
-        budget.reserveLater(bytes, mayOvertake, () -> granted.add(name));
+        budget.newReservation().addLater(bytes, mayOvertake, () -> granted.add(name));
     }
 }

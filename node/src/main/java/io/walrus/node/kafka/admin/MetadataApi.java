@@ -8,6 +8,8 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -62,7 +64,9 @@ final class MetadataApi {
                 .thenCompose(
                         isCurrent ->
                                 createMissing(request, asked, isCurrent)
-                                        .thenApply(missing -> reply(request, asked, missing)));
+                                        .thenCompose(
+                                                missing ->
+                                                        replyOnceItFits(request, asked, missing)));
     }
 
     CompletionStage<DescribeClusterResponseData> describeCluster(KafkaRequest request) {
@@ -158,6 +162,24 @@ final class MetadataApi {
                                                 && err.code() == ErrorCode.AT_LIMIT
                                         ? Errors.POLICY_VIOLATION
                                         : Errors.LEADER_NOT_AVAILABLE);
+    }
+
+    /**
+     * After a failover, many clients wait for the same catch-up. Each reply is charged as soon as
+     * it is built, so they exceed the budget by only one reply for each event loop.
+     */
+    private CompletionStage<MetadataResponseData> replyOnceItFits(
+            KafkaRequest request, List<MetadataRequestTopic> asked, Map<String, Errors> missing) {
+        MemoryBudget replies = services.memory().budget(NodeMemory.Use.REPLIES);
+        if (replies.freeBytes() >= 0) {
+            return CompletableFuture.completedStage(reply(request, asked, missing));
+        }
+        return request.awaitMemory(replies, 0)
+                .thenCompose(
+                        turn -> {
+                            turn.close();
+                            return replyOnceItFits(request, asked, missing);
+                        });
     }
 
     private MetadataResponseData reply(

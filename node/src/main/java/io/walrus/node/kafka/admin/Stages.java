@@ -1,6 +1,5 @@
 package io.walrus.node.kafka.admin;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import java.util.ArrayList;
@@ -94,6 +93,6 @@ final class Stages {
 
     /** Returns a stage whose dependents run on the request's event loop. */
     static <T> CompletionStage<T> onEventLoop(KafkaRequest request, CompletionStage<T> stage) {
-        return Future.fromCompletionStage(stage, request.eventLoop()).toCompletionStage();
+        return stage.whenCompleteAsync((result, failure) -> {}, request.eventLoop());
     }
 }

@@ -6,8 +6,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
  * The outcome of a request. The connection counts a reply against the node's budget for replies
- * from the moment that its handler completes until it is sent, so a handler that has reserved
- * memory for it releases that memory once it has completed its stage.
+ * from the moment that its handler completes until it is sent, and releases what the handler has
+ * reserved.
  */
 public sealed interface KafkaReply {
 

@@ -1,6 +1,5 @@
 package io.walrus.node.kafka.api;
 
-import io.vertx.core.Vertx;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.routing.DataPlane;
@@ -10,16 +9,19 @@ import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 
 /**
  * The parts of the node that handlers use. There is one instance per node.
  *
  * @param self this node's identity in leases and seals
  * @param gate reports whether this node holds the lease of a segment
+ * @param groupThread runs the tasks of the group coordinator in order, one at a time
+ * @param random the source of producer ids, which any thread may use
  */
 public record KafkaServices(
-        Vertx vertx,
         LeaseHolder self,
         DataPlane plane,
         MetadataService metadata,
@@ -29,7 +31,9 @@ public record KafkaServices(
         WriteGate gate,
         KafkaOptions options,
         KafkaTopics topics,
-        Brokers brokers) {
+        Brokers brokers,
+        Executor groupThread,
+        RandomGenerator random) {
 
     public int nodeId() {
         return self.nodeId();

@@ -4,7 +4,6 @@ import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +20,6 @@ public final class DataApis {
     private final KafkaServices services;
     private final FetchReads reads;
     private final OffsetQueries offsets;
-    private final SecureRandom random = new SecureRandom();
 
     /** One for each event loop, which is where batches are converted. */
     private final Map<Thread, Decompression> decompressions = new ConcurrentHashMap<>();
@@ -58,7 +56,7 @@ public final class DataApis {
     private CompletionStage<InitProducerIdResponseData> initProducerId(KafkaRequest request) {
         var response = new InitProducerIdResponseData();
         if (request.data(InitProducerIdRequestData.class).transactionalId() == null) {
-            response.setProducerId(random.nextLong(ProducedBatch.PRODUCER_ID_END));
+            response.setProducerId(services.random().nextLong(ProducedBatch.PRODUCER_ID_END));
         } else {
             // The only code on which both the Java client and librdkafka stop at once.
             response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())

@@ -7,6 +7,7 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,7 @@ final class Fetch {
     private final FetchRequestData data;
     private final FetchReads reads;
     private final MemoryBudget budget;
+    private final Reservation reserved;
     private final long deadlineNanos;
     private final List<PartitionFetch> fetches = new ArrayList<>();
     private final List<Runnable> unwatches = new ArrayList<>();
@@ -62,7 +64,6 @@ final class Fetch {
     private volatile Runnable cancelTimer = () -> {};
     private long checkMillis = CHECK_MILLIS;
     private int replyBytes;
-    private long reservedBytes;
 
     Fetch(KafkaServices services, FetchReads reads, KafkaRequest request) {
         this.services = services;
@@ -70,6 +71,7 @@ final class Fetch {
         this.data = request.data(FetchRequestData.class);
         this.reads = reads;
         this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
+        this.reserved = request.memory().newReservation(budget);
         this.deadlineNanos =
                 services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(data.maxWaitMs());
     }
@@ -82,7 +84,7 @@ final class Fetch {
         ClusterMetadata view = services.metadata().view();
         data.topics().forEach(topic -> add(view, topic));
         round();
-        return reply;
+        return reply.whenComplete((answered, failure) -> unwatches.forEach(Runnable::run));
     }
 
     private void add(ClusterMetadata view, FetchTopic topic) {
@@ -113,17 +115,14 @@ final class Fetch {
         long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
         int bytesMax = (int) Math.max(0, Math.min(wanted, available));
         long needed = Math.max(bytesMax, services.memory().entryBytesMax());
-        if (reservedBytes > 0) {
+        if (reserved.tryAdd(needed)) {
+            read(bytesMax);
+        } else if (replyBytes > 0) {
             // Waiting for memory while holding some could deadlock.
-            budget.reserve(needed);
-            read(needed, bytesMax);
-        } else if (budget.tryReserve(needed)) {
-            read(needed, bytesMax);
+            endRound(CompletableFuture.completedStage(null), this::answer);
         } else {
-            budget.reserveLater(
-                    needed,
-                    true,
-                    () -> request.eventLoop().runOnContext(turn -> read(needed, bytesMax)));
+            reserved.addLater(
+                    needed, true, () -> request.eventLoop().execute(() -> read(bytesMax)));
         }
     }
 
@@ -131,8 +130,7 @@ final class Fetch {
         return budget.limitBytes() / 2 - budget.usedBytes();
     }
 
-    private void read(long reserved, int bytesMax) {
-        reservedBytes += reserved;
+    private void read(int bytesMax) {
         CompletionStage<Void> all = CompletableFuture.completedStage(null);
         var partitions = new Partitions(services);
         for (PartitionFetch fetch : fetches) {
@@ -148,13 +146,16 @@ final class Fetch {
                                         .thenRun(() -> replyBytes += fetch.bytes() - bytesBefore);
                             });
         }
-        all.thenRun(this::replyOrWait)
+        endRound(all, this::replyOrWait);
+    }
+
+    private void endRound(CompletionStage<Void> read, Runnable next) {
+        read.thenRun(next)
                 .exceptionally(
                         failure -> {
                             if (reply.completeExceptionally(failure)) {
                                 releaseRecords();
                             }
-                            end();
                             return null;
                         });
     }
@@ -168,14 +169,10 @@ final class Fetch {
                 || !request.isConnected()
                 || (replyBytes > 0 && spareBytes() <= 0)
                 || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
-            fetches.forEach(PartitionFetch::finish);
-            fetches.forEach(PartitionFetch::readAhead);
-            reply.complete(new KafkaReply.Message(withLeaders(), this::releaseRecords));
-            end();
+            answer();
             return;
         }
-        budget.release(reservedBytes - replyBytes);
-        reservedBytes = replyBytes;
+        reserved.resize(replyBytes);
         if (unwatches.isEmpty()) {
             watch();
             // Entries may have arrived before the watch began.
@@ -187,6 +184,12 @@ final class Fetch {
         if (hasNews) {
             wake();
         }
+    }
+
+    private void answer() {
+        fetches.forEach(PartitionFetch::finish);
+        fetches.forEach(PartitionFetch::readAhead);
+        reply.complete(new KafkaReply.Message(withLeaders(), this::releaseRecords));
     }
 
     private void watch() {
@@ -211,18 +214,12 @@ final class Fetch {
         hasNews = true;
         if (isWaiting.compareAndSet(true, false)) {
             cancelTimer.run();
-            request.eventLoop().runOnContext(turn -> round());
+            request.eventLoop().execute(this::round);
         }
     }
 
     private void releaseRecords() {
         fetches.forEach(PartitionFetch::release);
-    }
-
-    private void end() {
-        unwatches.forEach(Runnable::run);
-        budget.release(reservedBytes);
-        reservedBytes = 0;
     }
 
     /** Names the current leaders, which saves a redirected consumer a Metadata request. */

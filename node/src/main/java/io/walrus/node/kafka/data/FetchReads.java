@@ -11,6 +11,7 @@ import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.routing.RecordReads;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ final class FetchReads {
 
     private record Start(long topicId, long topicOffset) {}
 
-    private record Ahead(CompletableFuture<FetchedRecords> records, int bytesMax) {}
+    private record Ahead(CompletableFuture<FetchedRecords> records, Reservation memory) {}
 
     private final RecordReads reads;
     private final MemoryBudget budget;
@@ -84,11 +85,12 @@ final class FetchReads {
             return;
         }
         var start = new Start(range.partition().id(), topicOffset);
-        var ahead = new Ahead(new CompletableFuture<>(), range.bytesMax());
+        var ahead = new Ahead(new CompletableFuture<>(), budget.newReservation());
         if (prepared.putIfAbsent(start, ahead) != null) {
+            ahead.memory().close();
             return;
         }
-        budget.reserve(ahead.bytesMax());
+        ahead.memory().add(range.bytesMax());
         FetchedRecords records = emptyAt(topicOffset);
         records.limit(range.bytesMax(), false, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
@@ -130,6 +132,6 @@ final class FetchReads {
     }
 
     private CompletionStage<FetchedRecords> release(Ahead ahead) {
-        return ahead.records().whenComplete((records, failure) -> budget.release(ahead.bytesMax()));
+        return ahead.memory().closeAfter(ahead::records);
     }
 }

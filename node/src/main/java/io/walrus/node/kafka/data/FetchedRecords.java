@@ -74,6 +74,13 @@ final class FetchedRecords implements RecordSink {
         return isFull;
     }
 
+    /** A fetch is charged for its bytes, so it must not keep a much larger buffer on the heap. */
+    void trim() {
+        if (!out.isDirect() && out.remaining() > out.position()) {
+            out = ByteBuffer.allocate(out.position()).put(out.flip());
+        }
+    }
+
     MemoryRecords build() {
         endBatch();
         return MemoryRecords.readableRecords(out.slice(0, out.position()));

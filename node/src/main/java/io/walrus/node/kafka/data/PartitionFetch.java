@@ -84,7 +84,8 @@ final class PartitionFetch {
                                                 partitions.view(), partition, end, bytesMax),
                                         isFirst);
                             })
-                    .exceptionally(this::fail);
+                    .exceptionally(this::fail)
+                    .thenRun(() -> records.trim());
         } catch (ApiException refused) {
             return CompletableFuture.completedStage(fail(refused));
         }

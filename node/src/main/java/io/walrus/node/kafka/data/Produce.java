@@ -11,13 +11,17 @@ import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +36,7 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +46,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Leadership moves at every rollover. An idempotent producer is sent to the new leader, because
  * its resend cannot duplicate or reorder anything. The batches of other producers are forwarded.
+ *
+ * <p>A batch is decompressed only once its memory is reserved, and releases that memory when its
+ * append ends. While a batch waits for memory, the later batches and requests of the connection
+ * wait too. It waits for {@link NodeMemory.Use#BATCHES}, because the share for requests may be full
+ * of requests that are all waiting.
  */
 final class Produce {
 
@@ -56,26 +66,29 @@ final class Produce {
     private final KafkaServices services;
     private final KafkaRequest request;
     private final Decompression decompression;
-    private final Partitions partitions;
-    private final MemoryBudget budget;
     private final ProduceResponseData response = new ProduceResponseData();
-    private long reservedBytes;
+    private final Deque<Unstarted> unstarted = new ArrayDeque<>();
+    private final List<CompletionStage<?>> appends = new ArrayList<>();
+    private final CompletableFuture<Void> allStarted = new CompletableFuture<>();
+    private Partitions partitions;
+    private long convertedBytes;
+
+    private record Unstarted(
+            String topic, PartitionProduceData data, PartitionProduceResponse result) {}
 
     Produce(KafkaServices services, KafkaRequest request, Decompression decompression) {
         this.services = services;
         this.request = request;
         this.decompression = decompression;
         this.partitions = new Partitions(services);
-        this.budget = services.memory().budget(NodeMemory.Use.REQUESTS);
     }
 
-    /** Starts all appends before it returns, so the requests of a connection stay in order. */
     CompletionStage<KafkaReply> start() {
         ProduceRequestData data = request.data(ProduceRequestData.class);
         if (data.acks() < -1 || data.acks() > 1) {
             throw Errors.INVALID_REQUIRED_ACKS.exception();
         }
-        var appends = new ArrayList<CompletionStage<?>>();
+
         for (TopicProduceData topic : data.topicData()) {
             var topicResponse = new TopicProduceResponse().setName(topic.name());
             response.responses().add(topicResponse);
@@ -83,45 +96,126 @@ final class Produce {
                 var result =
                         new PartitionProduceResponse().setIndex(batch.index()).setBaseOffset(-1);
                 topicResponse.partitionResponses().add(result);
-                try {
-                    appends.add(append(topic.name(), batch, result));
-                } catch (ApiException refused) {
-                    fail(result, Errors.forException(refused), refused.getMessage());
-                }
+                unstarted.add(new Unstarted(topic.name(), batch, result));
             }
         }
-        return Partitions.all(appends)
-                .whenComplete((done, failure) -> budget.release(reservedBytes))
+        startAppends();
+        return allStarted
+                .thenCompose(started -> Partitions.all(appends))
                 .thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
     }
 
-    private CompletionStage<?> append(
-            String topic, PartitionProduceData data, PartitionProduceResponse result) {
-        TopicMetadata partition = partitions.find(topic, data.index(), request.rights()::mayWrite);
+    /** Starts the appends in order, until one has to wait for memory. Event loop only. */
+    private void startAppends() {
+        while (!unstarted.isEmpty()) {
+            Unstarted next = unstarted.remove();
+            try {
+                if (!tryStart(next)) {
+                    return;
+                }
+            } catch (RuntimeException | Error thrown) {
+                refuse(next, thrown);
+            }
+        }
+        allStarted.complete(null);
+    }
 
-        if (!(data.records() instanceof MemoryRecords records)) {
+    /** Returns false if the batch waits for memory, after which it resumes the request. */
+    private boolean tryStart(Unstarted next) {
+        TopicMetadata partition = partitionOf(next);
+        MemoryRecords records = ProducedBatch.orCorrupt(() -> recordsOf(next, partition));
+        var batch = ProducedBatch.Measured.of(records, rulesOf(partition), decompression);
+        NodeMemory memory = services.memory();
+        // A connection with much in flight must not fill the share of the small ones.
+        boolean isSmall =
+                request.memory().budget().equals(memory.budget(NodeMemory.Use.SMALL_REQUESTS));
+        Reservation reserved =
+                memory.tryReserveRequest(
+                        request.memory(),
+                        batch.memoryBytes(),
+                        isSmall ? convertedBytes : NodeMemory.SMALL_BYTES_MAX);
+        convertedBytes += batch.convertedBytes();
+        if (reserved != null) {
+            appends.add(append(partition, batch, reserved, next.result()));
+            return true;
+        }
+        request.holdsBack().accept(true);
+        var unused =
+                request.awaitMemory(memory.budget(NodeMemory.Use.BATCHES), batch.memoryBytes())
+                        .thenAccept(granted -> resume(next, batch, granted));
+        return false;
+    }
+
+    /** The partition may have moved, or have been deleted, during the wait. */
+    private void resume(Unstarted next, ProducedBatch.Measured batch, Reservation granted) {
+        request.holdsBack().accept(false);
+        try {
+            partitions = new Partitions(services);
+            TopicMetadata partition = partitionOf(next);
+            requireLeaderIfIdempotent(partition, batch.batch());
+            appends.add(append(partition, batch, granted, next.result()));
+        } catch (RuntimeException | Error thrown) {
+            granted.close();
+            refuse(next, thrown);
+        }
+        startAppends();
+    }
+
+    /** Anything but a refusal fails the request, once its other appends have ended. */
+    private void refuse(Unstarted batch, Throwable thrown) {
+        OutOfMemory.check(thrown);
+        if (thrown instanceof ApiException refused) {
+            fail(batch.result(), Errors.forException(refused), refused.getMessage());
+        } else {
+            appends.add(CompletableFuture.failedStage(thrown));
+        }
+    }
+
+    private TopicMetadata partitionOf(Unstarted batch) {
+        return partitions.find(batch.topic(), batch.data().index(), request.rights()::mayWrite);
+    }
+
+    private MemoryRecords recordsOf(Unstarted batch, TopicMetadata partition) {
+        if (!(batch.data().records() instanceof MemoryRecords records)) {
             throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
         }
         ProduceRequest.validateRecords(request.version(), records);
-        if (records.firstBatch().hasProducerId()) {
+        requireLeaderIfIdempotent(partition, records.firstBatch());
+        return records;
+    }
+
+    private void requireLeaderIfIdempotent(TopicMetadata partition, RecordBatch batch) {
+        if (batch.hasProducerId()) {
             partitions.requireLeader(partition, -1);
         }
-        ProducedBatch batch = ProducedBatch.of(records, rulesOf(partition), decompression);
-        budget.reserve(batch.memoryBytes());
-        reservedBytes += batch.memoryBytes();
-        result.setLogStartOffset(TopicOffsets.startOf(partition));
-        var settled = new CompletableFuture<AppendResult>();
-        services.router()
-                .append(
-                        partition.name(),
-                        AppendRequest.ofRecords(batch.records(), batch.first(), partition.id()),
-                        (count, outcome) -> settled.complete(outcome));
+    }
+
+    private CompletionStage<?> append(
+            TopicMetadata partition,
+            ProducedBatch.Measured measured,
+            Reservation reserved,
+            PartitionProduceResponse result) {
         StoredTopic stored = StoredTopic.of(partition);
-        return settled.thenCompose(outcome -> report(stored, outcome, result));
+        return reserved.closeAfter(
+                        () -> {
+                            ProducedBatch batch =
+                                    measured.convert(rulesOf(partition), decompression);
+                            result.setLogStartOffset(TopicOffsets.startOf(partition));
+                            var settled = new CompletableFuture<AppendResult>();
+                            services.router()
+                                    .append(
+                                            partition.name(),
+                                            AppendRequest.ofRecords(
+                                                    batch.records(), batch.first(), partition.id()),
+                                            (count, outcome) -> settled.complete(outcome));
+                            return settled;
+                        })
+                .thenCompose(outcome -> report(stored, outcome, result));
     }
 
     private ProducedBatch.Rules rulesOf(TopicMetadata partition) {
-        long left = Math.min(REQUEST_BYTES_MAX, budget.limitBytes()) - reservedBytes;
+        long share = services.memory().budget(NodeMemory.Use.REQUESTS).limitBytes();
+        long left = Math.min(REQUEST_BYTES_MAX, share) - convertedBytes;
         return new ProducedBatch.Rules(
                 (int) Math.max(0, Math.min(BATCH_BYTES_MAX, left)),
                 services.options().connections().frameBytesMax(),

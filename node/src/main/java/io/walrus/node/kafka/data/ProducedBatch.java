@@ -2,12 +2,14 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -25,9 +27,8 @@ import org.apache.kafka.common.utils.ByteUtils;
  *
  * @param records the encoded records, each with room for its entry header
  * @param first identifies the producer and the first record, if the producer is idempotent
- * @param memoryBytes an estimate of the heap that the records occupy until they are stored
  */
-record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memoryBytes) {
+record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
     /** A record has at least a length, attributes, two deltas, two lengths and a header count. */
     private static final int RECORD_BYTES_MIN = 7;
@@ -46,7 +47,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
     /**
      * What a batch must comply with.
      *
-     * @param memoryBytesMax the limit of {@link #memoryBytes}
+     * @param memoryBytesMax the limit of {@link Measured#convertedBytes}
      * @param recordBytesMax the limit of one encoded record
      * @param timestampMillisMax the latest timestamp that a record may have
      * @param keepsTimestamps false if the topic uses the time of the append instead
@@ -58,37 +59,77 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, long memo
             boolean keepsTimestamps) {}
 
     /**
-     * Converts the only batch of some records.
+     * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
+     * org.apache.kafka.common.errors.ApiException} with the error for the producer.
      *
-     * @throws org.apache.kafka.common.errors.ApiException with the error for the producer
+     * @param stored the bytes after the batch's header
      */
-    static ProducedBatch of(MemoryRecords records, Rules rules, Decompression decompression) {
+    record Measured(
+            DefaultRecordBatch batch, ByteBuffer stored, Decompression.Size size, int count) {
+
+        /** Measures the only batch of some records, without allocating memory for its size. */
+        static Measured of(MemoryRecords records, Rules rules, Decompression decompression) {
+            return orCorrupt(() -> measure(records, rules, decompression));
+        }
+
+        /** An estimate of the heap that the converted records occupy. */
+        long convertedBytes() {
+            return size.bytes + (long) count * (GROWTH_BYTES + OBJECT_BYTES);
+        }
+
+        /**
+         * The memory to reserve until the batch is stored, with the copies that forward or store
+         * it.
+         */
+        long memoryBytes() {
+            return convertedBytes() + (NodeMemory.COPIES - 1L) * size.bytes;
+        }
+
+        ProducedBatch convert(Rules rules, Decompression decompression) {
+            return orCorrupt(
+                    () ->
+                            new ProducedBatch(
+                                    ProducedBatch.convert(
+                                            decompression.recordsOf(
+                                                    batch, stored.duplicate(), size),
+                                            count,
+                                            batch.baseTimestamp(),
+                                            rules),
+                                    sequenceOf(batch)));
+        }
+    }
+
+    private static Measured measure(
+            MemoryRecords records, Rules rules, Decompression decompression) {
         if (!(records.firstBatch() instanceof DefaultRecordBatch batch)) {
             throw new InvalidRecordException("expected a record batch of format version 2");
         }
         batch.ensureValid();
+        ByteBuffer stored =
+                records.buffer()
+                        .slice()
+                        .limit(batch.sizeInBytes())
+                        .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        int count = countOf(batch);
+        Decompression.Size size = decompression.measure(batch, stored, rules.memoryBytesMax());
+        if (count > size.bytes / RECORD_BYTES_MIN) {
+            throw new InvalidRecordException(
+                    "%d records cannot fit in %d bytes".formatted(count, size.bytes));
+        }
+        var measured = new Measured(batch, stored, size, count);
+        if (count > RecordCommand.BATCH_RECORDS_MAX
+                || measured.convertedBytes() > rules.memoryBytesMax()) {
+            throw new RecordTooLargeException(
+                    "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size"
+                            .formatted(count, size.bytes));
+        }
+        return measured;
+    }
+
+    /** Runs a step that reads a batch. Kafka's classes trust the lengths that they find in it. */
+    static <T> T orCorrupt(Supplier<T> step) {
         try {
-            ByteBuffer stored =
-                    records.buffer()
-                            .slice()
-                            .limit(batch.sizeInBytes())
-                            .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-            int count = countOf(batch);
-            ByteBuffer in = decompression.recordsOf(batch, stored, rules.memoryBytesMax());
-            if (count > in.remaining() / RECORD_BYTES_MIN) {
-                throw new InvalidRecordException(
-                        "%d records cannot fit in %d bytes".formatted(count, in.remaining()));
-            }
-            long memoryBytes = in.remaining() + (long) count * (GROWTH_BYTES + OBJECT_BYTES);
-            if (count > RecordCommand.BATCH_RECORDS_MAX || memoryBytes > rules.memoryBytesMax()) {
-                throw new RecordTooLargeException(
-                        "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size"
-                                .formatted(count, in.remaining()));
-            }
-            return new ProducedBatch(
-                    convert(in, count, batch.baseTimestamp(), rules),
-                    sequenceOf(batch),
-                    memoryBytes);
+            return step.get();
         } catch (BufferUnderflowException
                 | IllegalArgumentException
                 | IndexOutOfBoundsException malformed) {

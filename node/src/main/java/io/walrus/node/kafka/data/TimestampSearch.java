@@ -11,6 +11,7 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordFormat;
@@ -89,8 +90,7 @@ final class TimestampSearch {
                                     end,
                                     timestampMillis,
                                     request);
-                    scan.step();
-                    return scan.result;
+                    return scan.start();
                 });
     }
 
@@ -136,6 +136,21 @@ final class TimestampSearch {
             this.end = end;
             this.wantedMillis = wantedMillis;
             this.request = request;
+        }
+
+        /** A read from another node arrives as one reply, which needs memory. */
+        CompletionStage<Optional<Found>> start() {
+            NodeMemory memory = services.memory();
+            return request.awaitMemory(
+                            memory.budget(NodeMemory.Use.REPLIES),
+                            Math.max(READ_BYTES, memory.entryBytesMax()))
+                    .thenCompose(
+                            reserved ->
+                                    reserved.closeAfter(
+                                            () -> {
+                                                step();
+                                                return result;
+                                            }));
         }
 
         void step() {
@@ -185,7 +200,7 @@ final class TimestampSearch {
             if (isFromStart && segment.count().equals(OptionalLong.of(offsetInSegment))) {
                 remember(StoredSegment.of(partition, segment.number()), latestMillis);
             }
-            request.eventLoop().runOnContext(turn -> step());
+            request.eventLoop().execute(this::step);
         }
 
         @Override

@@ -9,15 +9,14 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Reply;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -34,27 +33,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a {@link Shard} for each partition of the offsets topic that this node coordinates.
  *
- * <p>Any thread may call. The shards belong to one thread, which exists only while there is work.
- * Its queue is bounded by the number of connections, since each has one such request in flight.
- * Kafka's coordinator classes are not loaded until this node has a group.
+ * <p>Any thread may call. The shards belong to one thread. Its queue is bounded by the number of
+ * connections, since each has one such request in flight. Kafka's coordinator classes are not
+ * loaded until this node has a group.
  */
 final class Coordinators implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger(Coordinators.class.getName());
 
     private static final int GROUP_ID_LENGTH_MAX = 255;
-    private static final long IDLE_SECONDS = 30;
-    private static final long CLOSE_SECONDS_MAX = 10;
 
     private final CommittedOffsets offsets;
     private final MetadataService metadata;
     private final KafkaTopics topics;
     private final Scheduler scheduler;
     private final long shardBytesMax;
-    private final ThreadPoolExecutor thread;
+    private final Executor thread;
     private volatile boolean isClosed;
 
-    private final Map<OffsetsLog, Shard> shards = new HashMap<>();
+    private final Map<OffsetsLog, Shard> shards = new LinkedHashMap<>();
     private MetadataService.@Nullable Subscription changes;
     private @Nullable TopicImage image;
 
@@ -66,22 +63,14 @@ final class Coordinators implements AutoCloseable {
             MetadataService metadata,
             KafkaTopics topics,
             Scheduler scheduler,
+            Executor thread,
             long shardBytesMax) {
         this.offsets = offsets;
         this.metadata = metadata;
         this.topics = topics;
         this.scheduler = scheduler;
         this.shardBytesMax = shardBytesMax;
-        // Work that arrives after close() runs in its caller, where it only fails its request.
-        this.thread =
-                new ThreadPoolExecutor(
-                        0,
-                        1,
-                        IDLE_SECONDS,
-                        TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(),
-                        Coordinators::newThread,
-                        (work, executor) -> work.run());
+        this.thread = thread;
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
                 log -> {
@@ -89,12 +78,6 @@ final class Coordinators implements AutoCloseable {
                         run(log, shard -> CompletableFuture.completedStage(true));
                     }
                 });
-    }
-
-    private static Thread newThread(Runnable work) {
-        var thread = new Thread(work, "walrus-kafka-groups");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**
@@ -217,15 +200,12 @@ final class Coordinators implements AutoCloseable {
         isClosed = true;
         offsets.whenLoaded(log -> {});
         try {
-            thread.submit(this::unloadAll).get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
-            thread.shutdown();
-            thread.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+            CompletableFuture.runAsync(this::unloadAll, thread)
+                    .get(GroupThread.CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException failed) {
             LOG.log(System.Logger.Level.WARNING, "the Kafka groups did not stop cleanly", failed);
-        } finally {
-            thread.shutdown();
         }
     }
 

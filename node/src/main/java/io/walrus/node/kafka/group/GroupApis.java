@@ -18,6 +18,7 @@ public final class GroupApis implements AutoCloseable {
                         services.metadata(),
                         services.topics(),
                         services.scheduler(),
+                        services.groupThread(),
                         Runtime.getRuntime().maxMemory() / 16);
         var finder = new CoordinatorFinder(services);
         var members = new MemberApis(coordinators);
@@ -45,7 +46,7 @@ public final class GroupApis implements AutoCloseable {
         return apis;
     }
 
-    /** Fails the requests that are waiting, and stops the coordinator's thread. Blocks briefly. */
+    /** Fails the requests that are waiting. Blocks briefly. */
     @Override
     public void close() {
         coordinators.close();

@@ -25,7 +25,9 @@ final class Batches {
     private Batches() {}
 
     static ProducedBatch produce(MemoryRecords records) {
-        return ProducedBatch.of(records, RULES, new Decompression());
+        var decompression = new Decompression();
+        return ProducedBatch.Measured.of(records, RULES, decompression)
+                .convert(RULES, decompression);
     }
 
     /** A batch with a valid header and checksum around any bytes. */

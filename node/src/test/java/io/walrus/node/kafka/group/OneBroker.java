@@ -1,11 +1,11 @@
 package io.walrus.node.kafka.group;
 
-import io.vertx.core.Vertx;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.OneCoordinator;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.task.MemoryBudget;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +75,7 @@ final class OneBroker implements AutoCloseable {
     final GroupAdminApis admin;
     KafkaRights rights = new Rights("", "");
 
-    private final Vertx vertx = Vertx.vertx();
+    private final GroupThread thread = new GroupThread();
 
     OneBroker() {
         node.scheduler.advance(TimeUnit.DAYS.toMillis(1));
@@ -83,7 +83,8 @@ final class OneBroker implements AutoCloseable {
         node.create("payments", 1_000);
         topics = new KafkaTopics(node.metadata);
         coordinators =
-                new Coordinators(node.offsets, node.metadata, topics, node.scheduler, BYTES_MAX);
+                new Coordinators(
+                        node.offsets, node.metadata, topics, node.scheduler, thread, BYTES_MAX);
         members = new MemberApis(coordinators);
         offsets = new OffsetApis(coordinators, node.metadata, topics);
         admin = new GroupAdminApis(coordinators);
@@ -111,7 +112,13 @@ final class OneBroker implements AutoCloseable {
                         .request;
         return handler.apply(
                         new KafkaRequest(
-                                context, body, rights, vertx.getOrCreateContext(), () -> true))
+                                context,
+                                body,
+                                rights,
+                                Runnable::run,
+                                () -> true,
+                                new MemoryBudget(0).newReservation(),
+                                holdsBack -> {}))
                 .handle(
                         (reply, failure) ->
                                 failure == null ? reply : body.getErrorResponse(failure).data())
@@ -240,6 +247,6 @@ final class OneBroker implements AutoCloseable {
     @Override
     public void close() {
         coordinators.close();
-        vertx.close().await();
+        thread.close();
     }
 }

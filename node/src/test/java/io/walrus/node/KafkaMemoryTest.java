@@ -1,0 +1,205 @@
+package io.walrus.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.walrus.node.kafka.KafkaCluster;
+import io.walrus.node.kafka.RawKafkaClient;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The memory budget on the Kafka port. {@link MemoryIsReturned} checks it after each test. */
+final class KafkaMemoryTest {
+
+    private static final int PRODUCE = 9;
+    private static final int FETCH = 12;
+
+    @RegisterExtension
+    static final KafkaCluster CLUSTER =
+            KafkaCluster.nodes(1).with(options -> options.memoryBytesMax = 16 << 20);
+
+    private static int topics;
+
+    private final MemoryOwner otherClients = new MemoryOwner();
+    private final String topic = "t" + nextTopic();
+
+    private static int nextTopic() {
+        return ++topics;
+    }
+
+    @BeforeEach
+    void createTopic() {
+        KafkaCluster.await(CLUSTER.walrus().register(topic));
+    }
+
+    @AfterEach
+    void release() {
+        otherClients.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
+    void batchWaitsForMemoryAndHoldsBackOnlyItsOwnConnection(String codec) throws IOException {
+        occupy(Use.REQUESTS, 500_000);
+        Reservation batches = occupy(Use.BATCHES, 0);
+        RawKafkaClient producer = CLUSTER.connect(1);
+        producer.send(produce(batch(codec, 300), batch(codec, 1)), PRODUCE);
+        producer.send(produce(batch(codec, 1)), PRODUCE);
+        await().until(() -> budget(Use.BATCHES).waiting() == 1);
+
+        RawKafkaClient other = CLUSTER.connect(1);
+        other.send(produce(batch(codec, 2)), PRODUCE);
+        assertThat(offsets(other)).containsExactly(0L);
+        batches.close();
+
+        assertThat(offsets(producer)).containsExactly(2L, 302L);
+        assertThat(offsets(producer)).containsExactly(303L);
+    }
+
+    @Test
+    void requestsThatFillTheirShareAndExceedThatOfBatchesAllFinish() throws IOException {
+        occupy(Use.REQUESTS, 100_000);
+        occupy(Use.SMALL_REQUESTS, 0);
+        ProduceRequestData large = produce(batch("gzip", 2_500));
+        List<RawKafkaClient> producers = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            producers.add(CLUSTER.connect(1));
+            producers.get(i).send(large, PRODUCE);
+            producers.get(i).send(large, PRODUCE);
+        }
+
+        for (RawKafkaClient producer : producers) {
+            assertThat(offsets(producer).get(0))
+                    .isNotNegative()
+                    .isLessThan(offsets(producer).get(0));
+        }
+    }
+
+    @Test
+    void batchThatWaitsIsStoredAfterItsProducerHasClosed() throws IOException {
+        occupy(Use.REQUESTS, 500_000);
+        Reservation batches = occupy(Use.BATCHES, 0);
+        RawKafkaClient producer = CLUSTER.connect(1);
+        producer.send(produce(batch("gzip", 300)).setAcks((short) 0), PRODUCE);
+        await().until(() -> budget(Use.BATCHES).waiting() == 1);
+        producer.close();
+        await().until(() -> CLUSTER.node(1).connections() == 0);
+
+        batches.close();
+
+        await().until(() -> KafkaCluster.await(CLUSTER.walrus().get(topic)).isPresent());
+    }
+
+    @Test
+    void malformedBatchAfterAValidOneIsRefusedAloneAndLeaksNothing() throws IOException {
+        // It claims format version 2, but ends inside the header.
+        ByteBuffer cut = ByteBuffer.allocate(30).putInt(8, 18).put(16, (byte) 2);
+        RawKafkaClient producer = CLUSTER.connect(1);
+
+        producer.send(produce(batch("gzip", 300), MemoryRecords.readableRecords(cut)), PRODUCE);
+
+        assertThat(results(producer))
+                .extracting(result -> Errors.forCode(result.errorCode()))
+                .containsExactly(Errors.NONE, Errors.CORRUPT_MESSAGE);
+        await().until(() -> CLUSTER.node(1).memory().usedBytes().isEmpty());
+    }
+
+    @Test
+    void waitingFetchAnswersWithWhatItHasInsteadOfExceedingTheBudget() throws IOException {
+        RawKafkaClient producer = CLUSTER.connect(1);
+        producer.send(produce(batch("none", 1)), PRODUCE);
+        assertThat(offsets(producer)).containsExactly(0L);
+        var wanted = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1 << 20);
+        var fetch =
+                new FetchRequestData()
+                        .setMinBytes(1 << 20)
+                        .setMaxWaitMs(600_000)
+                        .setTopics(
+                                List.of(
+                                        new FetchRequestData.FetchTopic()
+                                                .setTopic(topic)
+                                                .setPartitions(List.of(wanted))));
+        RawKafkaClient consumer = CLUSTER.connect(1);
+        await().until(() -> budget(Use.REPLIES).usedBytes() == 0);
+        consumer.send(fetch, FETCH);
+        await().until(() -> budget(Use.REPLIES).usedBytes() > 0);
+
+        // Most of the share is free, but it is promised to a client that waits for all of it.
+        MemoryBudget replies = budget(Use.REPLIES);
+        otherClients.newReservation(replies).add(replies.limitBytes() / 4);
+        otherClients.newReservation(replies).addLater(replies.limitBytes(), false, () -> {});
+
+        assertThat(
+                        consumer.receive(FetchResponseData.class)
+                                .responses()
+                                .get(0)
+                                .partitions()
+                                .get(0)
+                                .records()
+                                .sizeInBytes())
+                .isPositive();
+    }
+
+    private static MemoryBudget budget(Use use) {
+        return CLUSTER.node(1).memory().budget(use);
+    }
+
+    private Reservation occupy(Use use, long bytesLeft) {
+        Reservation occupied = otherClients.newReservation(budget(use));
+        occupied.add(budget(use).limitBytes() - bytesLeft);
+        return occupied;
+    }
+
+    /** Each record has a thousand bytes, which compress to almost nothing. */
+    private static MemoryRecords batch(String codec, int count) {
+        var records = new SimpleRecord[count];
+        Arrays.fill(records, new SimpleRecord(new byte[1_000]));
+        return MemoryRecords.withRecords(Compression.of(codec).build(), records);
+    }
+
+    private ProduceRequestData produce(MemoryRecords... batches) {
+        var data = new ProduceRequestData.TopicProduceData().setName(topic);
+        for (MemoryRecords batch : batches) {
+            data.partitionData()
+                    .add(new ProduceRequestData.PartitionProduceData().setRecords(batch));
+        }
+        var request = new ProduceRequestData().setAcks((short) -1);
+        request.topicData().add(data);
+        return request;
+    }
+
+    private static List<PartitionProduceResponse> results(RawKafkaClient producer)
+            throws IOException {
+        return producer.receive(ProduceResponseData.class)
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses();
+    }
+
+    private static List<Long> offsets(RawKafkaClient producer) throws IOException {
+        return results(producer).stream().map(PartitionProduceResponse::baseOffset).toList();
+    }
+}
