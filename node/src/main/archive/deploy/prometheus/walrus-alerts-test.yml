@@ -15,6 +15,23 @@ tests:
               summary: "Prometheus cannot scrape n2. The node is down or unreachable."
   - interval: 1m
     input_series:
+      - {series: 'walrus_health{job="walrus",node="1"}', values: 0+0x90}
+      - {series: 'walrus_health{job="walrus",node="2"}', values: 1+0x40 2+0x50}
+    alert_rule_test:
+      - alertname: WalrusClusterDegraded
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "walrus"}
+            exp_annotations:
+              summary: "A node is out of service, or a repair is unfinished. 'walrus cluster health' says why, and what to do."
+      - alertname: WalrusClusterFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: "walrus"}
+            exp_annotations:
+              summary: "The cluster cannot serve some requests. 'walrus cluster health' says why, and what to do."
+  - interval: 1m
+    input_series:
       - {series: 'walrus_storage_failed{node="1"}', values: 0+0x90}
       - {series: 'walrus_storage_failed{node="2"}', values: 1+0x90}
     alert_rule_test:

@@ -9,6 +9,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}. The node is down or unreachable."
+      - alert: WalrusClusterFailing
+        expr: max by (job) (walrus_health) == 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster cannot serve some requests. 'walrus cluster health' says why, and what to do."
+      - alert: WalrusClusterDegraded
+        expr: max by (job) (walrus_health) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is out of service, or a repair is unfinished. 'walrus cluster health' says why, and what to do."
       - alert: WalrusStorageFailed
         expr: walrus_storage_failed == 1
         labels: {severity: critical}

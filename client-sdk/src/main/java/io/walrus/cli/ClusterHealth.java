@@ -1,41 +1,36 @@
 package io.walrus.cli;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClient;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Whether all is well: every node of the cluster answers, all name the same metadata leader, every
- * topic is led by a node that answers, no sealed segment is missing, and no seal, copy or rollover
- * is stalled.
+ * The cluster's verdict, with what each node says about itself.
  *
  * @param nodes what each node of the cluster said of itself
- * @param topics how many topics were looked at
- * @param partitions how many partitions those topics have; internal topics are checked, but not
- *     counted
  * @param draining nodes that are being emptied, which is no problem
- * @param replicas how the replicas stand, which is no problem either; null if the asked node says
- *     nothing
+ * @param replicas how the replicas stand; null if the asked node says nothing
  * @param clusterWarnings the asked node's warnings about the whole cluster
- * @param problems what is not well, one sentence each; empty if all is
  */
 record ClusterHealth(
+        HealthVerdict verdict,
         List<NodeAnswer> nodes,
-        int topics,
-        int partitions,
         Set<Integer> draining,
         ReplicaView replicas,
-        List<String> clusterWarnings,
-        List<String> problems) {
+        List<String> clusterWarnings) {
+
+    private static final String NODE_DOWN = "node_down";
 
     /** One node: what it said, or null if it did not answer. */
     record NodeAnswer(int id, String address, ClusterView view) {}
@@ -44,27 +39,75 @@ record ClusterHealth(
     static ClusterHealth ask(ServerConnection connection) {
         ClusterView cluster = ClusterView.of(StateTable.parse(ClusterCommand.metrics(connection)));
         List<NodeAnswer> nodes = askNodes(connection, cluster);
-        Map<String, Map<String, JsonObject>> topics =
-                TopicStates.byTopic(connection, TopicStates.names(connection));
-        Map<String, JsonObject> partitions = TopicStates.flatten(topics);
-        int visible = partitions.size();
-        partitions.putAll(TopicStates.hidden(connection));
-        List<String> problems = new ArrayList<>();
-        addNodeProblems(problems, nodes);
-        addLeaderProblems(problems, cluster, nodes);
-        addTopicProblems(problems, partitions, nodes);
+        ReplicaView replicas = replicas(cluster, nodes);
+        HealthVerdict verdict =
+                askVerdict(connection, cluster, nodes)
+                        .orElseGet(
+                                () ->
+                                        EarlierReleaseHealth.of(
+                                                connection, cluster, nodes, replicas));
         return new ClusterHealth(
+                verdict.plus(unreachable(nodes, verdict)),
                 nodes,
-                topics.size(),
-                visible,
                 cluster.draining(),
-                replicas(cluster, nodes),
-                cluster.clusterWarnings(),
-                problems);
+                replicas == null ? null : replicas.asOf(verdict),
+                cluster.clusterWarnings());
     }
 
-    boolean isWell() {
-        return problems.isEmpty();
+    /** During an upgrade, another node may be able to make the check. */
+    private static Optional<HealthVerdict> askVerdict(
+            ServerConnection connection, ClusterView cluster, List<NodeAnswer> nodes) {
+        Reply reply = connection.ask(new Command.Health());
+        if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
+            throw ServerConnection.refused(err);
+        }
+        Optional<HealthVerdict> verdict = HealthVerdict.in(reply);
+        for (NodeAnswer node : nodes) {
+            if (verdict.isEmpty()
+                    && node.view() != null
+                    && !Objects.equals(node.id(), cluster.nodeId())) {
+                WalrusClient other =
+                        connection.clientOf(cluster.nodes().get(node.id()).reachableAddress());
+                verdict =
+                        ServerConnection.await(
+                                other.send(new Command.Health())
+                                        .map(HealthVerdict::in)
+                                        .otherwise(Optional.empty())
+                                        .onComplete(done -> other.close()));
+            }
+        }
+        return verdict;
+    }
+
+    /** No node can know that this client is unable to reach one that the others can reach. */
+    private static List<HealthVerdict.Reason> unreachable(
+            List<NodeAnswer> nodes, HealthVerdict verdict) {
+        List<HealthVerdict.Reason> reasons = new ArrayList<>();
+        for (NodeAnswer node : nodes) {
+            Integer answeredBy = node.view() == null ? null : node.view().nodeId();
+            boolean isReached =
+                    node.view() != null && (answeredBy == null || answeredBy == node.id());
+            if (!isReached
+                    && verdict.withCode(NODE_DOWN).noneMatch(down -> down.node() == node.id())) {
+                String message =
+                        "Node %d at %s is not responding to this client%s. Check the node, and the network between the two."
+                                .formatted(
+                                        node.id(),
+                                        node.address(),
+                                        answeredBy == null
+                                                ? ""
+                                                : " (node " + answeredBy + " answers there)");
+                reasons.add(
+                        new HealthVerdict.Reason(
+                                NODE_DOWN, HealthVerdict.DEGRADED, true, node.id(), 1, message));
+            }
+        }
+        return reasons;
+    }
+
+    /** Whether the exit code is 0. A degraded cluster passes if all of its nodes work. */
+    boolean passes() {
+        return verdict.problems().isEmpty();
     }
 
     long answering() {
@@ -72,6 +115,8 @@ record ClusterHealth(
     }
 
     String sentence() {
+        int topics = verdict.topics();
+        int partitions = verdict.partitions();
         String scope =
                 "%d of %s, %s%s%s"
                         .formatted(
@@ -88,9 +133,10 @@ record ClusterHealth(
                                         + warnings().stream()
                                                 .map(warning -> "; " + warning)
                                                 .collect(Collectors.joining()));
-        return isWell()
-                ? "Healthy: " + scope + "."
-                : "NOT healthy: " + String.join("; ", problems) + ". (" + scope + ")";
+        if (!passes()) {
+            return "NOT healthy (" + verdict.word() + "): " + scope + ".";
+        }
+        return (verdict.reasons().isEmpty() ? "Healthy: " : "Degraded: ") + scope + ".";
     }
 
     private String drained() {
@@ -176,58 +222,5 @@ record ClusterHealth(
                 .map(ClusterView::of)
                 .otherwise((ClusterView) null)
                 .onComplete(done -> client.close());
-    }
-
-    private static void addNodeProblems(List<String> problems, List<NodeAnswer> nodes) {
-        for (NodeAnswer node : nodes) {
-            if (node.view() == null) {
-                problems.add("node " + node.id() + " at " + node.address() + " is not responding");
-            } else if (node.view().nodeId() != null && node.view().nodeId() != node.id()) {
-                problems.add(
-                        "node "
-                                + node.view().nodeId()
-                                + " responds at the address of node "
-                                + node.id());
-            } else {
-                node.view()
-                        .stalls()
-                        .forEach(stall -> problems.add("on node " + node.id() + ", " + stall));
-            }
-        }
-    }
-
-    private static void addLeaderProblems(
-            List<String> problems, ClusterView cluster, List<NodeAnswer> nodes) {
-        if (!cluster.hasLeader()) {
-            problems.add("node " + cluster.nodeId() + " does not know of a metadata leader");
-        }
-        Set<Integer> leaders =
-                nodes.stream()
-                        .filter(node -> node.view() != null && node.view().hasLeader())
-                        .map(node -> node.view().leader())
-                        .collect(Collectors.toSet());
-        if (leaders.size() > 1) {
-            problems.add("the nodes disagree about the metadata leader: " + leaders);
-        }
-    }
-
-    private static void addTopicProblems(
-            List<String> problems, Map<String, JsonObject> topics, List<NodeAnswer> nodes) {
-        Set<Integer> silent =
-                nodes.stream()
-                        .filter(node -> node.view() == null)
-                        .map(NodeAnswer::id)
-                        .collect(Collectors.toSet());
-        topics.forEach(
-                (topic, state) -> {
-                    Integer leader = state.getInteger("leader_node");
-                    if (leader == null || silent.contains(leader)) {
-                        problems.add("topic " + topic + " has no reachable leader");
-                    }
-                    JsonArray missing = state.getJsonArray("missing_segments");
-                    if (missing != null && !missing.isEmpty()) {
-                        problems.add("topic " + topic + " is missing segments " + missing.encode());
-                    }
-                });
     }
 }

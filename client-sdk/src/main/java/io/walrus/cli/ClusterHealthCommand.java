@@ -16,7 +16,12 @@ import picocli.CommandLine.Spec;
         description =
                 "Check every node, topic and partition, and report whether the cluster is healthy.",
         mixinStandardHelpOptions = true,
-        footer = {"", "The exit code is 1 if the cluster is not healthy."})
+        footer = {
+            "",
+            "The verdict is healthy, degraded or failing. The exit code is 1 if the cluster is failing,"
+                    + " a node is down or cannot write, or a repair has stalled. It is 0 for a degraded"
+                    + " cluster in which every node works."
+        })
 final class ClusterHealthCommand implements Callable<Integer> {
 
     @ParentCommand private ClusterCommand group;
@@ -29,7 +34,7 @@ final class ClusterHealthCommand implements Callable<Integer> {
     public Integer call() {
         ClusterHealth health = ClusterHealth.ask(group.root().connect(spec.commandLine(), server));
         group.root().writeLine(output.format() == OutputFormat.JSON ? json(health) : table(health));
-        return health.isWell() ? ExitCode.OK : ExitCode.REFUSED;
+        return health.passes() ? ExitCode.OK : ExitCode.REFUSED;
     }
 
     private static String table(ClusterHealth health) {
@@ -53,20 +58,45 @@ final class ClusterHealthCommand implements Callable<Integer> {
                     view == null ? null : view.term(),
                     view == null ? null : view.appliedIndex());
         }
-        return table.text() + "\n" + health.sentence();
+        String findings = findings(health.verdict());
+        return table.text()
+                + (findings.isEmpty() ? "\n" : "\n\n" + findings + "\n")
+                + health.sentence();
+    }
+
+    private static String findings(HealthVerdict verdict) {
+        var text = new StringBuilder();
+        verdict.reasons()
+                .forEach(reason -> text.append(reason.code() + ": " + reason.message() + "\n"));
+        if (!verdict.partlyChecked().isEmpty()) {
+            text.append(
+                    "Note: nodes %s run an earlier release, which does not report a failed log, damage or the state of groups.\n"
+                            .formatted(verdict.partlyChecked()));
+        }
+        return text.toString();
     }
 
     private static String json(ClusterHealth health) {
+        HealthVerdict verdict = health.verdict();
         JsonObject json =
                 new JsonObject()
-                        .put("healthy", health.isWell())
+                        .put("healthy", health.passes())
+                        .put("verdict", verdict.word())
                         .put("nodes", health.nodes().size())
                         .put("nodes_answering", health.answering())
-                        .put("topics", health.topics())
+                        .put("topics", verdict.topics())
                         .put("draining", new JsonArray(List.copyOf(health.draining())))
-                        .put("problems", health.problems());
-        if (health.partitions() != health.topics()) {
-            json.put("partitions", health.partitions());
+                        .put("problems", verdict.problems())
+                        .put(
+                                "reasons",
+                                verdict.reasons().stream()
+                                        .map(HealthVerdict.Reason::json)
+                                        .toList());
+        if (verdict.partitions() != verdict.topics()) {
+            json.put("partitions", verdict.partitions());
+        }
+        if (!verdict.partlyChecked().isEmpty()) {
+            json.put("partly_checked", verdict.partlyChecked());
         }
         if (!health.warnings().isEmpty()) {
             json.put("warnings", health.warnings());

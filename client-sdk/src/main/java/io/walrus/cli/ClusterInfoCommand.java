@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.walrus.protocol.Command;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,10 +29,10 @@ final class ClusterInfoCommand implements Runnable {
 
     @Override
     public void run() {
-        group.showMetrics(spec, server, format, ClusterInfoCommand::table);
+        group.showMetrics(spec, server, format, this::table);
     }
 
-    private static String table(ClusterView cluster) {
+    private String table(ClusterView cluster) {
         TextTable table =
                 new TextTable()
                         .words("WHAT")
@@ -52,6 +53,14 @@ final class ClusterInfoCommand implements Runnable {
         if (!cluster.kafkaAddresses().isEmpty()) {
             table.row("kafka bootstrap", String.join(",", cluster.kafkaAddresses()));
         }
+        HealthVerdict.in(group.root().connect(spec.commandLine(), server).ask(new Command.Health()))
+                .ifPresent(verdict -> table.row("health", summary(verdict)));
         return table.text();
+    }
+
+    private static String summary(HealthVerdict verdict) {
+        return verdict.reasons().isEmpty()
+                ? verdict.word()
+                : verdict.word() + "; 'walrus cluster health' gives the reasons";
     }
 }

@@ -45,7 +45,8 @@ record ClusterView(
         List<String> warnings,
         List<String> stalls,
         ClusterBalance balance,
-        List<String> clusterWarnings) {
+        List<String> clusterWarnings,
+        boolean isDiskFull) {
 
     /** Where a node listens, and its zone and usage if they are known. */
     record Node(
@@ -117,7 +118,8 @@ record ClusterView(
                 ClusterBalance.of(metrics),
                 metrics.getJsonArray("cluster_warnings", new JsonArray()).stream()
                         .map(String::valueOf)
-                        .toList());
+                        .toList(),
+                metrics.getBoolean("disk_full", false));
     }
 
     private static List<String> stalls(JsonObject stalled) {

@@ -38,6 +38,16 @@ record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copyi
                 Stream.concat(copying.stream(), other.copying.stream()).toList());
     }
 
+    /** Takes the count from a verdict, which is newer, so that the two cannot disagree. */
+    ReplicaView asOf(HealthVerdict verdict) {
+        long count =
+                verdict.withCode("too_few_replicas")
+                        .mapToLong(HealthVerdict.Reason::count)
+                        .findFirst()
+                        .orElse(verdict.reasons().isEmpty() ? 0 : tooFew);
+        return new ReplicaView(factor, count, lagging, copying);
+    }
+
     /** How the replicas stand, and how far copying has come. */
     String sentence() {
         if (tooFew == 0) {

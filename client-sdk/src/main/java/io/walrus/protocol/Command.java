@@ -105,6 +105,9 @@ public sealed interface Command extends Request {
     /** Returns the state of the node and its cluster as JSON. */
     record Metrics() implements Command {}
 
+    /** Checks every node, and returns the cluster's health as JSON. */
+    record Health() implements Command {}
+
     /** Returns the entry at a place without moving any cursor. */
     record Fetch(String topic, int segment, long offset) implements OnTopic {
         public Fetch {
@@ -213,9 +216,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns the place of a numbered entry in a sealed segment, or {@code EMPTY} if it has none.
-     */
+    /** Returns the place of a numbered entry in a sealed segment, or else {@code EMPTY}. */
     record Find(String topic, int segment, long producer, long sequence) implements OnTopic {
         public Find {
             TopicName.check(topic);
@@ -235,10 +236,7 @@ public sealed interface Command extends Request {
         }
     }
 
-    /**
-     * Returns entries from one segment, each prefixed with the time of its append as a big-endian
-     * i64, in milliseconds since 1970.
-     */
+    /** Returns entries of a segment, each after its append time: epoch millis, big-endian i64. */
     record ReadTimed(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public ReadTimed {
             TopicName.check(topic);

@@ -280,6 +280,14 @@ public enum Verb {
             ReplyForm.JSON,
             "HELLO",
             in -> in.none(new Command.Hello())),
+    HEALTH(
+            Command.Health.class,
+            Effect.NONE,
+            Group.READ_ONLY,
+            Access.TOKEN,
+            ReplyForm.JSON,
+            "HEALTH",
+            in -> in.none(new Command.Health())),
     AUTH(
             Command.Auth.class,
             Effect.NONE,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer;
@@ -119,7 +120,7 @@ class ClusterCommandsTest extends CliAtServer {
         CliRun run = run("cluster", "health");
         assertThat(run.out())
                 .endsWith(
-                        "1 topic; 12 segments have too few replicas, copying 2 (60 of 200 entries).\n");
+                        "\nDegraded: 2 of 2 nodes answer, 1 topic; 12 segments have too few replicas, copying 2 (60 of 200 entries).\n");
         assertThat(run.exitCode()).isZero();
         assertThat(run("cluster", "health", "-o", "json").out())
                 .contains("\"segments_with_too_few_replicas\":12");
@@ -179,10 +180,10 @@ class ClusterCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
-                .contains("NOT healthy: node 2 at " + second.address() + " is not responding")
-                .contains("topic t has no reachable leader")
-                .contains("topic t is missing segments [4]")
-                .contains("(1 of 2 nodes answers, 1 topic)");
+                .contains("node_down: Node 2 at " + second.address() + " is not responding")
+                .contains("no_topic_leader: Topic t has no reachable leader")
+                .contains("segments_missing: Topic t is missing segments [4]")
+                .endsWith("\nNOT healthy (failing): 1 of 2 nodes answers, 1 topic.\n");
         JsonObject json = new JsonObject(run("cluster", "health", "-o", "json").out());
         assertThat(json.getBoolean("healthy")).isFalse();
         assertThat(json.getJsonArray("problems")).hasSize(3);
@@ -204,7 +205,7 @@ class ClusterCommandsTest extends CliAtServer {
         useServer(request -> node(request, 1, 1, "nowhere:port", "{\"leader_node\":1}"));
 
         assertThat(run("cluster", "health").out())
-                .contains("node 2 at nowhere:port is not responding");
+                .contains("Node 2 at nowhere:port is not responding");
     }
 
     @Test
@@ -233,6 +234,87 @@ class ClusterCommandsTest extends CliAtServer {
                                         null)
                                 .reachableAddress())
                 .isEqualTo("10.9.9.9:8080");
+    }
+
+    @Test
+    void healthShowsTheVerdictOfTheNodeAndAsksAboutNoTopic() {
+        ScriptedServer second = other(request -> metrics(2, 2, "-", "-"));
+        useServer(
+                request ->
+                        request instanceof Command.Health
+                                ? verdict("log_failed", true)
+                                : request instanceof Command.Metrics
+                                        ? metrics(1, 2, server.address(), second.address())
+                                        : new Reply.Err(ErrorCode.INTERNAL, "unexpected"));
+
+        CliRun run = run("cluster", "health");
+
+        assertThat(run.out())
+                .endsWith(
+                        """
+
+                        log_failed: Do something.
+
+                        NOT healthy (degraded): 2 of 2 nodes answer, 7 topics, 9 partitions.
+                        """);
+        assertThat(run.exitCode()).isOne();
+        JsonObject json = new JsonObject(run("cluster", "health", "-o", "json").out());
+        assertThat(json.getBoolean("healthy")).isFalse();
+        assertThat(json.getString("verdict")).isEqualTo("degraded");
+        assertThat(json.getJsonArray("problems")).containsExactly("Do something.");
+        assertThat(json.getJsonArray("reasons").getJsonObject(0).getInteger("node")).isEqualTo(2);
+        assertThat(run("cluster", "info").out()).contains("health           degraded; ");
+    }
+
+    @Test
+    void healthAsksAnUpgradedNodeAndPassesIfEveryNodeWorks() {
+        ScriptedServer second =
+                other(
+                        request ->
+                                request instanceof Command.Health
+                                        ? verdict("replicas_damaged", false)
+                                        : metrics(2, 2, "-", "-"));
+        useServer(
+                request ->
+                        request instanceof Command.Health
+                                ? new Reply.Err(ErrorCode.NO_COMMAND, "unknown command")
+                                : metrics(1, 2, server.address(), second.address()));
+
+        CliRun run = run("cluster", "health");
+
+        assertThat(run.out()).contains("replicas_damaged: ", "\nDegraded: 2 of 2 nodes answer");
+        assertThat(run.exitCode()).isZero();
+        assertThat(run("cluster", "health", "-o", "json").out())
+                .contains("\"healthy\":true", "\"problems\":[]");
+    }
+
+    @Test
+    void healthOfAnEarlierReleaseReportsAFullDiskAndWhatItCannotCheck() {
+        ScriptedServer second =
+                other(
+                        request ->
+                                new Reply.Json(
+                                        new JsonObject(
+                                                        ((Reply.Json) metrics(2, 2, "-", "-"))
+                                                                .text())
+                                                .put("disk_full", true)
+                                                .encode()));
+        useServer(request -> node(request, 1, 2, second.address(), "{\"leader_node\":2}"));
+
+        CliRun run = run("cluster", "health");
+
+        assertThat(run.out())
+                .contains("disk_full: Node 2", "no_topic_leader: ", "NOT healthy (failing)")
+                .contains("nodes [1, 2] run an earlier release");
+        assertThat(run.exitCode()).isOne();
+    }
+
+    private static Reply verdict(String code, boolean failsCheck) {
+        return new Reply.Json(
+                """
+                {"verdict":"degraded","topics":7,"partitions":9,"reasons":[{"code":"%s","verdict":"degraded",
+                "fails_check":%s,"count":1,"node":2,"message":"Do something."}]}"""
+                        .formatted(code, failsCheck));
     }
 
     private Reply node(Request request, int id, int leader, String second, String state) {

@@ -32,7 +32,7 @@ class ClusterHealthStallTest extends CliAtServer {
         assertThat(run.out())
                 .as(run.err())
                 .contains(
-                        "NOT healthy: on node 1, the seal of segment 7 of orders has made no progress for 12 s (no space)")
+                        "seal_stalled: On node 1, the seal of segment 7 of orders has made no progress for 12 s (no space)")
                 .contains("2 more segments are stalled");
         assertThat(run.exitCode()).isOne();
     }

@@ -116,7 +116,11 @@ class RoundTripTest {
                 Combinators.combine(name(), payload()).as(Command.Put::new),
                 name().map(Command.Get::new),
                 name().map(Command.State::new),
-                Arbitraries.of(new Command.Metrics(), new Command.Topics(), new Command.Hello()),
+                Arbitraries.of(
+                        new Command.Metrics(),
+                        new Command.Health(),
+                        new Command.Topics(),
+                        new Command.Hello()),
                 Combinators.combine(name(), segment, offset).as(Command.Fetch::new),
                 Combinators.combine(name(), payload()).as(Command.Append::new),
                 Combinators.combine(name(), payload().list().ofMinSize(1).ofMaxSize(9))

@@ -19,10 +19,10 @@ import io.walrus.node.observe.MetricsFanOut;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
-import io.walrus.node.observe.ReplicaReports;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -108,11 +108,6 @@ final class NodeConsole {
         };
     }
 
-    /** Likewise. */
-    ReplicaReports replicas() {
-        return new ReplicaReports(status);
-    }
-
     /** Likewise; call it every {@link DiskForecast#SAMPLE_MILLIS}. It may block. */
     void sampleDisk() {
         status.sampleDisk();
@@ -176,7 +171,8 @@ final class NodeConsole {
     }
 
     /** The node is a member and serves: what changes from now on are events. */
-    void serving() {
+    void serving(DataPlane plane, Scheduler scheduler) {
+        status.serve(plane, scheduler);
         wiring.metadata().onChange(status::onChange);
         if (isWanted()) {
             wiring.metadata().onChange(events::onChange);

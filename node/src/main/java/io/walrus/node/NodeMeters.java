@@ -38,8 +38,8 @@ public final class NodeMeters implements MeterBinder {
     }
 
     /**
-     * Creates a binder that refreshes the gauges of cursors and groups at the given interval,
-     * instead of every 10 seconds. All other meters are always current.
+     * Creates a binder that refreshes the gauges of health, cursors and groups at the given
+     * interval, instead of every 10 seconds. All other meters are always current.
      */
     public NodeMeters(WalrusNode node, Iterable<Tag> tags, Duration refreshInterval) {
         if (refreshInterval.toMillis() < 1) {

@@ -450,7 +450,7 @@ final class NodeWiring {
     }
 
     private Future<Void> openClientPort() {
-        console.serving();
+        console.serving(plane, scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
         var open =
@@ -461,7 +461,7 @@ final class NodeWiring {
                                 metadata::view,
                                 metadata::status,
                                 console.openCounts(),
-                                console.replicas()),
+                                console.status()),
                         membership,
                         tokens::rules,
                         peerToken()::equals,

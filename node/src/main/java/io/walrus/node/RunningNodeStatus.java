@@ -11,11 +11,15 @@ import io.walrus.node.group.GroupReport;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.DiskOutlook;
+import io.walrus.node.observe.HealthCheck;
+import io.walrus.node.observe.NodeCondition;
 import io.walrus.node.observe.NodeFacts;
+import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.RecentReplicaCounts;
 import io.walrus.node.observe.ReplicaCounts;
 import io.walrus.node.observe.TopicCensus;
+import io.walrus.node.observe.Verdict;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.routing.DataPlane;
@@ -25,6 +29,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
@@ -42,11 +47,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** The status of a running node, from its parts; empty values for parts that have not started. */
-final class RunningNodeStatus implements NodeStatus {
+final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     private final NodeOptions options;
     private final NodeWiring wiring;
@@ -56,6 +63,7 @@ final class RunningNodeStatus implements NodeStatus {
     private final DiskForecast diskForecast = new DiskForecast();
     private final ConnectionCounts httpConnections = new ConnectionCounts();
     private final long startedMillis = System.currentTimeMillis();
+    private volatile Optional<HealthCheck> health = Optional.empty();
 
     RunningNodeStatus(NodeOptions options, NodeWiring wiring, LongSupplier clockNanos) {
         this.options = options;
@@ -138,6 +146,51 @@ final class RunningNodeStatus implements NodeStatus {
 
     void onChange(ViewChange change) {
         census.onChange(change);
+        health.ifPresent(check -> check.onChange(change));
+    }
+
+    /** Starts to answer health checks; the node's parts must exist. */
+    void serve(DataPlane plane, Scheduler scheduler) {
+        var parts =
+                new HealthCheck.Parts(
+                        plane, wiring.store(), wiring.peers().orElseThrow(), memory());
+        // With few topics the check does not queue behind work that a disk may be blocking.
+        Executor worker =
+                task -> {
+                    if (NodeReports.takeLong(view())) {
+                        wiring.vertx().executeBlocking(Executors.callable(task), false);
+                    } else {
+                        task.run();
+                    }
+                };
+        health = Optional.of(new HealthCheck(this, parts, scheduler, worker));
+    }
+
+    @Override
+    public CompletionStage<Verdict> verdict() {
+        return health.filter(check -> isServing())
+                .map(HealthCheck::verdict)
+                .orElseGet(() -> CompletableFuture.completedStage(Verdict.notServing(id())));
+    }
+
+    @Override
+    public CompletionStage<NodeCondition> condition() {
+        return health.orElseThrow().condition();
+    }
+
+    @Override
+    public int id() {
+        return options.nodeId();
+    }
+
+    @Override
+    public int metadataLeader() {
+        return raft().leader();
+    }
+
+    @Override
+    public boolean hasLease() {
+        return leaseNanosLeft() > 0;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ReadRule;
+import io.walrus.node.observe.HealthCheck;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.protocol.SessionlessRequests;
 import io.walrus.node.routing.DataPlane;
@@ -57,6 +58,7 @@ final class Node {
     private long requests;
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
     private @Nullable DataPlane plane;
+    private @Nullable NodeHealthCheck health;
 
     private record Unanswered(Command command, long sinceMillis) {}
 
@@ -151,6 +153,7 @@ final class Node {
                         cluster.setup.monitorMillis(),
                         1_000,
                         ReadRule.AT_MOST_ONCE);
+        var memory = new NodeMemory(256 << 20, 1 << 20);
         plane =
                 new DataPlane(
                         member.holder,
@@ -161,9 +164,12 @@ final class Node {
                         options,
                         member::live,
                         process,
-                        new NodeMemory(256 << 20, 1 << 20),
+                        memory,
                         machine.balance(),
                         () -> machine.usage(store.stats().bytesOnDisk()));
+        health =
+                new NodeHealthCheck(
+                        cluster, member, new HealthCheck.Parts(plane, store, peers, memory));
         Maintenance maintenance = plane.maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();
@@ -176,6 +182,11 @@ final class Node {
             answer.accept(new Reply.Json(new JsonObject(plane().survey().report()).encode()));
             return;
         }
+        if (command instanceof Command.Health) {
+            health().answerPeer(answer);
+            return;
+        }
+        Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
         }
@@ -201,7 +212,7 @@ final class Node {
                         cluster.time.fail(
                                 "node %d answered %s with %s".formatted(id(), command, reply));
                     }
-                    answer.accept(reply);
+                    watched.accept(reply);
                 });
     }
 
@@ -254,6 +265,10 @@ final class Node {
 
     SegmentStore store() {
         return store;
+    }
+
+    NodeHealthCheck health() {
+        return Objects.requireNonNull(health, "the node does not serve yet");
     }
 
     DataPlane plane() {

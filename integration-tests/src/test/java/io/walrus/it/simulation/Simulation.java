@@ -98,6 +98,7 @@ final class Simulation {
         partitions.forEach(RecordClients::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         convergence.await();
+        NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
         partitions.forEach(RecordClients::check);
         HistoryChecker.check(clients.history.history()).stream()

@@ -5,22 +5,21 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.group.CheckedEntries;
+import io.walrus.node.group.FailedLoads;
 import io.walrus.node.group.GroupLog;
 import io.walrus.node.group.Groups;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Ticker;
+import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions of the offsets topic that this node coordinates: those whose open segment it
@@ -69,7 +67,7 @@ public final class CommittedOffsets {
     private final Supplier<Set<Integer>> liveNodes;
     private final LongSupplier clockNanos;
     private final Map<Integer, Term> terms = new ConcurrentHashMap<>();
-    private final Map<Integer, FailureLog> failedLoads = new ConcurrentHashMap<>();
+    private final FailedLoads failedLoads;
     private final Ticker ticker = new Ticker(this::tick);
     private volatile Consumer<OffsetsLog> whenLoaded = log -> {};
 
@@ -80,6 +78,7 @@ public final class CommittedOffsets {
             Supplier<Set<Integer>> liveNodes,
             LongSupplier clockNanos) {
         this.self = self;
+        this.failedLoads = new FailedLoads(self);
         this.metadata = metadata;
         this.node = node;
         this.liveNodes = liveNodes;
@@ -268,7 +267,7 @@ public final class CommittedOffsets {
                 .thenApply(loaded -> start(index, own, term.segment(), loaded))
                 .whenComplete(
                         (log, failure) -> {
-                            logLoad(index, own, failure);
+                            failedLoads.record(own, "the Kafka groups in " + own.name(), failure);
                             if (failure == null) {
                                 log.ended().thenRun(ticker::request);
                                 term.log().complete(log);
@@ -310,17 +309,8 @@ public final class CommittedOffsets {
         return Groups.append(node, segment.topic().name(), request);
     }
 
-    /** Waiting for the replicas to seal a segment is part of every failover, and is not logged. */
-    private void logLoad(int index, TopicMetadata own, @Nullable Throwable failure) {
-        FailureLog log =
-                failedLoads.computeIfAbsent(
-                        index,
-                        key -> new FailureLog(() -> "loading the Kafka groups in " + own.name()));
-        if (failure == null) {
-            log.succeeded();
-        } else if (!Refusals.of(failure).code().mayRetry()
-                || own.segments().stream().noneMatch(one -> one.state() == SegmentState.SEALING)) {
-            log.failed(Refusals.of(failure).message());
-        }
+    /** The partitions that this node coordinates but cannot load. */
+    public List<TopicFailure> failedLoads() {
+        return failedLoads.lasting(metadata.view());
     }
 }

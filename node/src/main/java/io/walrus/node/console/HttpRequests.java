@@ -10,6 +10,7 @@ import io.walrus.node.observe.NodeHealth;
 import io.walrus.node.task.MemoryBudget;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 
 /**
@@ -137,7 +138,7 @@ final class HttpRequests {
         }
         switch (path) {
             case "/metrics" ->
-                    onWorker(reports::metricsPage)
+                    onWorker(() -> reports.metricsPage(task -> onWorker(Executors.callable(task))))
                             .compose(Future::fromCompletionStage)
                             .onComplete(
                                     text -> answer.send("text/plain; version=0.0.4", text),
@@ -163,7 +164,7 @@ final class HttpRequests {
                     "not found; the available paths are /, /metrics, /health/live, /health/ready"
                             + " and "
                             + API
-                            + "node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");
+                            + "health|node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");
         }
     }
 
@@ -175,6 +176,9 @@ final class HttpRequests {
             case "history" -> json(reports::history, answer);
             case "cursors" ->
                     Future.fromCompletionStage(reports.cursors())
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "health" ->
+                    Future.fromCompletionStage(reports.verdict(), vertx.getOrCreateContext())
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "groups" ->
                     Future.fromCompletionStage(reports.groups())
@@ -203,7 +207,7 @@ final class HttpRequests {
         if (!words[0].equals("topics") || words.length != 2 && !isEntries) {
             answer.problem(
                     404,
-                    "not found; the API paths are node, cluster, topics, topics/NAME,"
+                    "not found; the API paths are health, node, cluster, topics, topics/NAME,"
                             + " topics/NAME/entries, cursors, groups, kafka-groups, events, history,"
                             + " picture and live");
             return;

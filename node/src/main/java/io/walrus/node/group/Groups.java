@@ -22,9 +22,9 @@ import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -102,7 +102,7 @@ public final class Groups {
     /** The own topics that the next round of the monitor checks. */
     private final Set<String> changed = new ConcurrentSkipListSet<>();
 
-    private final Map<StoredTopic, FailureLog> failedLoads = new ConcurrentHashMap<>();
+    private final FailedLoads failedLoads;
 
     /** The wall clock minus the monotonic clock, when the groups last compared theirs with it. */
     private volatile long wallOffsetMillis;
@@ -118,6 +118,7 @@ public final class Groups {
             Scheduler scheduler,
             LongSupplier clockMillis) {
         this.self = self;
+        this.failedLoads = new FailedLoads(self);
         this.metadata = metadata;
         this.node = node;
         this.memory = memory;
@@ -222,7 +223,8 @@ public final class Groups {
                         (from, count, bytes) ->
                                 memory.stateReads().run(() -> records.read(from, count, bytes)));
         return loader.load()
-                .whenComplete((state, failure) -> logLoad(own, group, failure))
+                .whenComplete(
+                        (state, failure) -> failedLoads.record(own, group.toString(), failure))
                 .thenCompose(
                         state ->
                                 state.isEmpty()
@@ -286,18 +288,9 @@ public final class Groups {
                 clock);
     }
 
-    /** Waiting for the replicas to seal a segment is part of every failover, and is not logged. */
-    private void logLoad(TopicMetadata own, GroupOfTopic group, @Nullable Throwable failure) {
-        if (failure == null) {
-            Optional.ofNullable(failedLoads.remove(StoredTopic.of(own)))
-                    .ifPresent(FailureLog::succeeded);
-        } else if (!Refusals.of(failure).code().mayRetry()
-                || own.segments().stream().noneMatch(one -> one.state() == SegmentState.SEALING)) {
-            failedLoads
-                    .computeIfAbsent(
-                            StoredTopic.of(own), key -> new FailureLog(() -> "loading " + group))
-                    .failed(Refusals.of(failure).message());
-        }
+    /** The groups that this node coordinates but cannot load. */
+    public List<TopicFailure> failedLoads() {
+        return failedLoads.lasting(metadata.view());
     }
 
     /**
@@ -369,8 +362,7 @@ public final class Groups {
     public void monitor() {
         wakeIfClockHasStepped();
         List<String> names = PendingSets.takeAll(changed);
-        ClusterMetadata view = metadata.view();
-        failedLoads.keySet().removeIf(own -> !isLedHere(view.topic(own.name()), own));
+        failedLoads.forgetMoved(metadata.view());
         var unloaded = new ArrayList<TopicMetadata>();
         for (String name : names) {
             GroupTerm term = terms.get(name);

@@ -11,6 +11,7 @@ import io.walrus.node.group.GroupReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -68,10 +69,24 @@ public final class HttpReports {
         }
     }
 
-    /** All metrics, in the text format of Prometheus. */
-    public CompletionStage<String> metricsPage() {
-        return readers()
-                .thenApply(all -> metrics.page(all.cursors(), all.groups(), all.kafkaGroups()));
+    /** The cluster's verdict with its reasons, as JSON. */
+    public CompletionStage<String> verdict() {
+        return status.verdict().thenApply(verdict -> verdict.toJson(topic -> true).encode());
+    }
+
+    /**
+     * All metrics, in the text format of Prometheus.
+     *
+     * @param worker builds the page, which may block
+     */
+    public CompletionStage<String> metricsPage(Executor worker) {
+        return status.verdict()
+                .thenAccept(metrics::show)
+                .thenCombineAsync(
+                        readers(),
+                        (shown, all) ->
+                                metrics.page(all.cursors(), all.groups(), all.kafkaGroups()),
+                        worker);
     }
 
     private record Readers(

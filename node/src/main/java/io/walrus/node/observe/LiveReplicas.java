@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.StoredSegment;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 
 /**
  * Which replicas segments lack, by one view. A node that is away, draining or lagging is not
@@ -16,15 +17,21 @@ import java.util.Set;
 final class LiveReplicas {
 
     private final ClusterMetadata view;
-    private final NodeStatus status;
+    private final BiFunction<TopicMetadata, SegmentMetadata, List<Integer>> followers;
     private final List<NodeMetadata> live;
 
     LiveReplicas(ClusterMetadata view, NodeStatus status) {
-        this(view, status, status.liveNodes());
+        this(view, status.liveNodes(), status::lagging);
     }
 
-    LiveReplicas(ClusterMetadata view, NodeStatus status, Set<Integer> liveNodes) {
-        this.status = status;
+    /**
+     * @param followers returns the followers that lag in an open segment
+     */
+    LiveReplicas(
+            ClusterMetadata view,
+            Set<Integer> liveNodes,
+            BiFunction<TopicMetadata, SegmentMetadata, List<Integer>> followers) {
+        this.followers = followers;
         this.view = view;
         this.live = liveNodes.stream().flatMap(node -> view.node(node).stream()).toList();
     }
@@ -32,11 +39,11 @@ final class LiveReplicas {
     /** How many replicas the segment lacks. */
     int missing(TopicMetadata topic, SegmentMetadata segment) {
         boolean isOpen = segment.state() == SegmentState.OPEN;
-        return missing(topic, segment, isOpen ? status.lagging(topic, segment) : List.of());
+        return missing(topic, segment, isOpen ? followers.apply(topic, segment) : List.of());
     }
 
     int missing(TopicMetadata topic, SegmentMetadata segment, List<Integer> lagging) {
-        if (segment.isSealedEmpty()) {
+        if (segment.isSealedEmpty() || segment.isGivenUp()) {
             return 0;
         }
         int held = 0;
@@ -47,7 +54,7 @@ final class LiveReplicas {
     }
 
     /** The sum over all topics. */
-    ReplicaCounts count() {
+    ReplicaCounts count(NodeStatus status) {
         ReplicaCounts known = status.topicCounts().replicas();
         long replicas = known.replicas();
         long lagging = 0;

@@ -6,6 +6,16 @@ import java.util.Locale;
  * Every metric of a node, declared once: name, type, unit and help. The docs are printed from it.
  */
 enum MetricName {
+    HEALTH(
+            "health",
+            Type.GAUGE,
+            "",
+            "The cluster's verdict according to this node: 0 is healthy, 1 degraded and 2 failing"),
+    HEALTH_REASON(
+            "health.reason",
+            Type.GAUGE,
+            "",
+            "1 while the verdict has the reason in the label `reason`, otherwise 0"),
     APPENDED_ENTRIES(
             "appended.entries",
             Type.COUNTER,

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -68,6 +69,9 @@ public final class NodeMetrics implements StorageObserver {
     private final GaugeRows kafkaLags;
     private final GaugeRows kafkaPartitionLags;
 
+    /** Empty until the first check. */
+    private volatile Optional<Verdict> verdict = Optional.empty();
+
     public NodeMetrics(NodeStatus status, EventLog events) {
         this(status, events, new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
         new JvmMemoryMetrics().bindTo(registry);
@@ -100,12 +104,32 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.APPENDED_BYTES, node -> bytes.sum());
         count(MetricName.FORWARDED_ENTRIES, NodeStatus::forwardedEntries);
         count(MetricName.FORWARDED_REQUESTS, NodeStatus::forwardedQuestions);
+        registerHealth();
         registerLog();
         registerCluster();
         registerReplicas();
         registerRebalancing();
         registerDoors();
         registerMemory();
+    }
+
+    private void registerHealth() {
+        gauge(MetricName.HEALTH, node -> ofVerdict(last -> last.status().number));
+        for (HealthCode code : HealthCode.values()) {
+            gauge(
+                    MetricName.HEALTH_REASON,
+                    Tags.of("reason", code.label()),
+                    node -> ofVerdict(last -> last.has(code) ? 1 : 0));
+        }
+    }
+
+    private double ofVerdict(ToDoubleFunction<Verdict> value) {
+        return verdict.map(value::applyAsDouble).orElse(Double.NaN);
+    }
+
+    /** Updates the gauges of the cluster's health. */
+    void show(Verdict latest) {
+        verdict = Optional.of(latest);
     }
 
     private void registerLog() {

@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -47,6 +48,7 @@ public final class NodeReports {
     private final Supplier<ClusterMetadata> view;
     private final Supplier<RaftStatus> raft;
     private final OpenCounts counts;
+    private final NodeStatus status;
     private final ReplicaReports replicas;
 
     /** How many entries open segments have so far: their leader alone knows. */
@@ -63,12 +65,13 @@ public final class NodeReports {
             Supplier<ClusterMetadata> view,
             Supplier<RaftStatus> raft,
             OpenCounts counts,
-            ReplicaReports replicas) {
+            NodeStatus status) {
         this.server = server;
         this.view = view;
         this.raft = raft;
         this.counts = counts;
-        this.replicas = replicas;
+        this.status = status;
+        this.replicas = new ReplicaReports(status);
     }
 
     /**
@@ -185,9 +188,41 @@ public final class NodeReports {
         return text(metrics);
     }
 
+    /**
+     * The reply to HEALTH: the verdict for a client, and this node's condition for another node.
+     *
+     * @param visible whether the client may know of a topic
+     */
+    public CompletionStage<String> health(boolean isPeer, Predicate<String> visible) {
+        return isPeer
+                ? status.condition().thenApply(NodeCondition::toJson)
+                : status.verdict().thenApply(verdict -> withCounts(verdict, visible));
+    }
+
+    private String withCounts(Verdict verdict, Predicate<String> visible) {
+        long topics;
+        long partitions;
+        if (visible.test("*")) {
+            TopicCensus.Counts all = status.topicCounts();
+            topics = all.topics();
+            partitions = all.partitions();
+        } else {
+            List<TopicMetadata> shown =
+                    ClientTopics.of(view.get()).filter(one -> visible.test(one.name())).toList();
+            topics = shown.size();
+            partitions = shown.stream().mapToLong(TopicMetadata::partitions).sum();
+        }
+        return verdict.toJson(visible).put("topics", topics).put("partitions", partitions).encode();
+    }
+
     /** Whether the topics are too numerous for a report to be built on an event loop. */
     public boolean takeLong() {
-        return view.get().topics().size() > QUICK_TOPICS_MAX;
+        return takeLong(view.get());
+    }
+
+    /** The same for a given view. */
+    public static boolean takeLong(ClusterMetadata view) {
+        return view.topics().size() > QUICK_TOPICS_MAX;
     }
 
     private ObjectNode membership(RaftStatus status) {

@@ -67,6 +67,12 @@ public interface NodeStatus {
     /** This node's seals, copies and rollovers that make no progress, longest first. */
     List<Stalls.Stall> stalls();
 
+    /** Checks the whole cluster; see {@link HealthCheck#verdict}. */
+    CompletionStage<Verdict> verdict();
+
+    /** This node's part of such a check; the client port must be open. */
+    CompletionStage<NodeCondition> condition();
+
     /** This node's progress in rebalancing. */
     default RebalanceReport rebalancing() {
         return RebalanceReport.IDLE;

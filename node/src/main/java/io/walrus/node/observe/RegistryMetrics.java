@@ -21,8 +21,8 @@ import java.util.concurrent.TimeoutException;
  *
  * <p>The meters are registered through a private composite registry, so the application's
  * configuration is untouched and exactly these meters can be removed again. A registry does not
- * announce a scrape, so a thread of this class refreshes the gauges of cursors and groups. That
- * thread also removes the meters, of which there may be thousands.
+ * announce a scrape, so a thread of this class refreshes the gauges of health, cursors and groups.
+ * That thread also removes the meters, of which there may be thousands.
  */
 public final class RegistryMetrics {
 
@@ -80,13 +80,14 @@ public final class RegistryMetrics {
             CompletionStage<List<CursorLag>> cursors = CursorLags.of(status);
             CompletionStage<List<GroupReport>> groups = status.groups();
             CompletionStage<List<KafkaGroupLag>> kafkaGroups = kafkaLags.reports();
+            metrics.show(await(status.verdict()));
             metrics.show(await(cursors), await(groups), await(kafkaGroups));
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException | RuntimeException failure) {
             LOG.log(
                     Level.WARNING,
-                    "cannot refresh the gauges of cursors and groups, so they keep their values",
+                    "cannot refresh the gauges of health, cursors and groups, so they keep their values",
                     failure);
         }
     }

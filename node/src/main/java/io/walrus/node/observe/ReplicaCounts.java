@@ -13,6 +13,6 @@ public record ReplicaCounts(long segments, long replicas, long lost, long laggin
 
     /** Adds the followers that lag to the counts from the metadata. */
     public static ReplicaCounts of(NodeStatus status) {
-        return new LiveReplicas(status.view(), status).count();
+        return new LiveReplicas(status.view(), status).count(status);
     }
 }

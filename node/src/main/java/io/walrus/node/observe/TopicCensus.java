@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Keeps the sums over all topics that reports and metrics show. It counts only the topics that have
@@ -49,10 +50,16 @@ public final class TopicCensus {
     }
 
     /** Returns the sums for the node's current view. */
-    public synchronized Counts count(NodeStatus status) {
-        ClusterMetadata view = status.view();
-        Set<Integer> liveNodes = Set.copyOf(status.liveNodes());
-        var live = new LiveReplicas(view, status, liveNodes);
+    public Counts count(NodeStatus status) {
+        return count(status::view, status::liveNodes);
+    }
+
+    /** The same; the view is read under the lock, so that the views never go back. */
+    public synchronized Counts count(
+            Supplier<ClusterMetadata> views, Supplier<Set<Integer>> nodes) {
+        ClusterMetadata view = views.get();
+        Set<Integer> liveNodes = Set.copyOf(nodes.get());
+        var live = new LiveReplicas(view, liveNodes, (topic, segment) -> List.of());
         List<Object> now =
                 List.of(
                         liveNodes,
@@ -85,7 +92,7 @@ public final class TopicCensus {
             if (missing > 0) {
                 shortSegments += sign;
                 missingReplicas += sign * missing;
-                lostSegments += segment.isLost(view) ? sign : 0;
+                lostSegments += segment.isMissing(view) ? sign : 0;
             }
         }
         if (!topic.isInternal()) {

@@ -3,10 +3,11 @@
  *
  * <p>{@link io.walrus.node.observe.NodeReports} makes the JSON of STATE, METRICS, TOPICS and HELLO;
  * {@link io.walrus.node.observe.HttpReports} makes what the HTTP port serves. {@link
- * io.walrus.node.observe.NodeMetrics} counts as an observer of the storage package. Any thread may
- * call: reports are made from immutable views and counters, which {@link
- * io.walrus.node.observe.NodeStatus} provides. Nothing here changes the node, and only the check of
- * free disk space touches the file system.
+ * io.walrus.node.observe.HealthCheck} asks all nodes, and {@link io.walrus.node.observe.Verdict}
+ * decides whether the cluster is healthy. {@link io.walrus.node.observe.NodeMetrics} counts as an
+ * observer of the storage package. Any thread may call: reports are made from immutable views and
+ * counters, which {@link io.walrus.node.observe.NodeStatus} provides. Nothing here changes the
+ * node, and only the check of free disk space touches the file system.
  *
  * <p>This package is internal and can change in any release.
  */

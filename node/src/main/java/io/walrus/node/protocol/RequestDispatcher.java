@@ -260,6 +260,14 @@ final class RequestDispatcher {
             case REGISTER -> register(((Command.Register) command).topic(), answer);
             case STATE -> state(((Command.State) command).topic(), answer);
             case METRICS -> report(reports::metrics, answer);
+            case HEALTH ->
+                    reports.health(isPeer, gate.visible())
+                            .whenComplete(
+                                    (json, failure) ->
+                                            answer.accept(
+                                                    failure == null
+                                                            ? new Reply.Json(json)
+                                                            : cannotReport(failure)));
             case TOPICS -> {
                 Predicate<String> visible = gate.visible();
                 report(() -> reports.topics(visible), answer);
@@ -295,18 +303,15 @@ final class RequestDispatcher {
     private void report(Supplier<String> json, Consumer<Reply> answer) {
         if (reports.takeLong()) {
             context.<Reply>executeBlocking(() -> new Reply.Json(json.get()))
-                    .onComplete(
-                            answer::accept,
-                            failure -> {
-                                OutOfMemory.check(failure);
-                                answer.accept(
-                                        new Reply.Err(
-                                                ErrorCode.INTERNAL,
-                                                "cannot build the report: " + failure));
-                            });
+                    .onComplete(answer::accept, failure -> answer.accept(cannotReport(failure)));
         } else {
             answer.accept(new Reply.Json(json.get()));
         }
+    }
+
+    private static Reply cannotReport(Throwable failure) {
+        OutOfMemory.check(failure);
+        return new Reply.Err(ErrorCode.INTERNAL, "cannot build the report: " + failure);
     }
 
     private void route(Command.OnTopic command, Consumer<Reply> answer) {

@@ -9,6 +9,7 @@ import io.walrus.node.append.AppendRouter;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
@@ -49,6 +50,7 @@ public final class Router {
     private final long rpcNanos;
     private final Scheduler clock;
     private final ClientRequests clients;
+    private final FailingRequests failing;
 
     /**
      * @param handlers created later, because groups send their own requests through this router
@@ -68,6 +70,12 @@ public final class Router {
         this.rpcNanos = TimeUnit.MILLISECONDS.toNanos(options.rpcTimeoutMillis());
         this.clock = clock;
         this.clients = new ClientRequests(this, metadata);
+        this.failing = new FailingRequests(clock::nanoTime, rpcNanos);
+    }
+
+    /** Returns the partitions on which the requests of this node's clients keep failing. */
+    public List<TopicFailure> failing() {
+        return failing.stuck();
     }
 
     /** Returns the entry point for requests that name topics as clients do. */
@@ -89,13 +97,14 @@ public final class Router {
      */
     public void append(String topic, AppendRequest request, AppendListener listener) {
         long deadlineNanos = deadlineNanos(request.isRetriedBySender());
+        AppendListener watched = request.isForwarded() ? listener : failing.watch(topic, listener);
         whenKnown(
                 topic,
                 refusal ->
-                        listener.settled(
+                        watched.settled(
                                 request.count(),
                                 new AppendResult.Failed(refusal.code(), refusal.message())),
-                () -> appends.submit(topic, request, deadlineNanos, listener));
+                () -> appends.submit(topic, request, deadlineNanos, watched));
     }
 
     private long deadlineNanos(boolean isRetriedBySender) {
@@ -115,7 +124,8 @@ public final class Router {
             boolean isForwarded,
             BooleanSupplier isConnected,
             Consumer<Reply> answer) {
-        ask(new RoutedRequest(command, isForwarded, deadlineNanos(false), isConnected, answer));
+        Consumer<Reply> watched = isForwarded ? answer : failing.watch(command, answer);
+        ask(new RoutedRequest(command, isForwarded, deadlineNanos(false), isConnected, watched));
     }
 
     /**
@@ -170,8 +180,9 @@ public final class Router {
     /** Creates a topic; also fine if it exists. */
     public void register(String topic, Consumer<Reply> answer) {
         var register = new Command.Register(topic);
+        Consumer<Reply> watched = failing.watch(register, answer);
         handlers.get()
-                .run(new RoutedRequest(register, false, deadlineNanos(false), () -> true, answer));
+                .run(new RoutedRequest(register, false, deadlineNanos(false), () -> true, watched));
     }
 
     /** Sets how many replicas segments are to have, where their topic has no number of its own. */

@@ -7,6 +7,7 @@ import {api, Poller} from './router.js';
 const EVENTS_KEPT = 1000;
 const EVENTS_SHOWN = 50;
 const GAP_MILLIS = 2500;
+const HEALTH_MILLIS = 2000;
 
 let state = null;
 let charts = null;
@@ -29,14 +30,37 @@ new Poller(load, answer => {
   state = answer;
   onFirstState();
   fill(byId('who'), `Served by node ${state.node.id}`, el('br'), `Version ${state.node.version}`);
-  say(state.node.health.ready ? 'good' : 'bad', state.node.health.sentence);
   draw();
-}, error => say('bad', `${error.message} This page shows the last known state and will reconnect automatically.`), 1000).restart();
+}, () => {}, 1000).restart();
 
-function say(mood, sentence) {
+const VERDICTS = {
+  healthy: ['good', '✓', 'The cluster is healthy.'],
+  degraded: ['warn', '!', 'The cluster is degraded.'],
+  failing: ['bad', '✕', 'The cluster is failing: it cannot serve some requests.'],
+};
+
+/** The reasons that keep a node from working, with their badges. */
+const NODE_FAULTS = {node_down: 'down', log_failed: 'log failed', disk_full: 'disk full', disk_hangs: 'disk hangs', no_lease: 'no lease', cut_off: 'cut off'};
+
+let reasons = [];
+let said = null;
+
+new Poller(() => api('health'), health => {
+  reasons = health.reasons;
+  const [mood, sign, sentence] = VERDICTS[health.verdict];
+  const unchecked = health.partly_checked.length === 0 ? '' : ` Some nodes (${health.partly_checked.join(', ')}) run an earlier release, which does not report all faults.`;
+  say(mood, sign, sentence + unchecked, reasons.map(reason => reason.message));
+  draw();
+}, error => say('bad', '✕', `${error.message} This page shows the last known state and will reconnect automatically.`, []), HEALTH_MILLIS).restart();
+
+/** A screen reader announces each change, so an unchanged verdict is left alone. */
+function say(mood, sign, sentence, messages) {
+  const text = [sentence, ...messages].join();
+  if (text === said) return;
+  said = text;
   byId('health').dataset.state = mood;
-  fill(byId('health').querySelector('.sign'), mood === 'good' ? '✓' : '✕');
-  fill(byId('sentence'), sentence);
+  fill(byId('health').querySelector('.sign'), sign);
+  fill(byId('sentence'), sentence, messages.length > 0 && el('ul', {}, messages.map(message => el('li', {}, message))));
 }
 
 /** The other nodes are asked only while the overview is open. The status line reports a failure. */
@@ -77,12 +101,13 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     [count(partitionCount), partitionCount === 1 ? 'partition' : 'partitions'],
     [count(node.health.segmentsWithTooFewReplicas), 'under-replicated segments'],
   ]));
-  byId('replicas').dataset.state = replicas.complete ? 'good' : 'bad';
   fill(byId('replicas'), replicas.sentence);
   fill(byId('placement'), problems(members), members.warnings.length > 0 && warning(el('b', {}, 'Placement warnings'), el('ul', {}, members.warnings.map(text => el('li', {}, text)))),
     members.rows.map(rebalancing));
   const own = one => members.rows.find(row => row.id === one.id) ?? {};
-  const condition = one => !leader ? badge('unknown') : one.draining ? badge('draining') : one.live ? badge('up', 'good') : badge('down', 'bad');
+  const fault = one => reasons.find(reason => reason.node === one.id && reason.code in NODE_FAULTS);
+  const condition = one => fault(one) ? badge(NODE_FAULTS[fault(one).code], 'bad')
+    : !leader ? badge('unknown') : one.draining ? badge('draining') : one.live ? badge('up', 'good') : badge('down', 'bad');
   fill(byId('nodes'), cluster.nodes.length === 0 ? empty('This node is not a member of a cluster yet.') : table([
     column('Node', one => `Node ${one.id}${one.id === node.id ? ' (this node)' : ''}`),
     column('State', one => [condition(one), one.nearlyFull && badge('disk nearly full', 'bad')]),

@@ -39,6 +39,19 @@ final class FakeNodeStatus implements NodeStatus {
     Set<Integer> voters = Set.of();
     RebalanceReport rebalancing = RebalanceReport.IDLE;
 
+    Verdict verdict = new Verdict(1, List.of(), List.of());
+
+    @Override
+    public CompletionStage<Verdict> verdict() {
+        return CompletableFuture.completedStage(verdict);
+    }
+
+    @Override
+    public CompletionStage<NodeCondition> condition() {
+        return CompletableFuture.completedStage(
+                new NodeCondition(1, leader, true, 0, List.of(), true));
+    }
+
     @Override
     public NodeFacts facts() {
         return new NodeFacts(1, "0", "127.0.0.1:1", "/data", "each", 0);

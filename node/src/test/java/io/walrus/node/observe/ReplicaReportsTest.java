@@ -51,7 +51,7 @@ class ReplicaReportsTest {
                             return new LongSummaryStatistics();
                         }
                     },
-                    new ReplicaReports(status));
+                    status);
 
     @Test
     void stalledWorkIsReportedAndCounted() throws JsonProcessingException {

@@ -1,0 +1,192 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.observe.HealthCheck;
+import io.walrus.node.observe.ReplicaCounts;
+import io.walrus.node.observe.TopicCensus;
+import io.walrus.node.observe.Verdict;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * The production health check of one run of a node, and the promise <em>honest health</em>: while a
+ * client of the node stays stuck its verdict is not healthy, and after convergence it is.
+ */
+final class NodeHealthCheck implements HealthCheck.Member {
+
+    /** A client is stuck once its retries have failed for this long. */
+    private static final int FAILING_MILLIS = 6_000;
+
+    /** Or once a single request has had no reply for this long. */
+    private static final int UNANSWERED_MILLIS = 8_000;
+
+    private static final int RETRY_MILLIS_MAX = 1_000;
+
+    /** A verdict remembers failing requests for a few seconds. */
+    private static final int HEALTHY_MILLIS_MAX = 20_000;
+
+    private record Streak(long sinceMillis, long lastMillis) {}
+
+    private final Cluster cluster;
+    private final Timeline time;
+    private final Member member;
+    private final HealthCheck.Parts parts;
+    private final HealthCheck check;
+    private final TopicCensus census = new TopicCensus();
+    private final Map<String, Streak> streaks = new HashMap<>();
+    private boolean isChecking;
+
+    NodeHealthCheck(Cluster cluster, Member member, HealthCheck.Parts parts) {
+        this.cluster = cluster;
+        this.time = cluster.time;
+        this.member = member;
+        this.parts = parts;
+        this.check = new HealthCheck(this, parts, member.process, Runnable::run);
+        member.onChange(check::onChange);
+        member.onChange(census::onChange);
+    }
+
+    /** Fails unless every node of a cluster that has converged soon reports it as healthy. */
+    static void awaitHealthy(Cluster cluster) {
+        long end = cluster.time.millis() + HEALTHY_MILLIS_MAX;
+        for (Node node : cluster.serving()) {
+            for (Verdict verdict = node.health().verdict();
+                    verdict.status() != Verdict.Status.HEALTHY;
+                    verdict = node.health().verdict()) {
+                if (cluster.time.millis() > end) {
+                    throw new AssertionError("honest health: after convergence, got " + verdict);
+                }
+                cluster.time.runFor(1_000);
+            }
+        }
+    }
+
+    /** Runs the cluster until this node has its verdict. */
+    Verdict verdict() {
+        CompletableFuture<Verdict> verdict = check.verdict().toCompletableFuture();
+        if (!time.runUntil(verdict::isDone, 2 * Node.RPC_MILLIS)) {
+            throw new AssertionError("node " + id() + " has not finished its health check");
+        }
+        return verdict.join();
+    }
+
+    void answerPeer(Consumer<Reply> answer) {
+        check.condition().thenAccept(own -> answer.accept(new Reply.Json(own.toJson())));
+    }
+
+    /**
+     * Watches a client's request.
+     *
+     * @return passes the reply on
+     */
+    Consumer<Reply> watch(Command command, Consumer<Reply> answer) {
+        long dueMillis = time.millis() + command.waitMillis();
+        var replied = new CompletableFuture<Void>();
+        member.process.schedule(
+                command.waitMillis() + UNANSWERED_MILLIS,
+                () -> requireUnhealthy(() -> !replied.isDone(), command, "no reply"));
+        return reply -> {
+            replied.complete(null);
+            record(command, dueMillis, reply);
+            answer.accept(reply);
+        };
+    }
+
+    private void record(Command command, long dueMillis, Reply reply) {
+        if (!(command instanceof Command.OnTopic request)) {
+            return;
+        }
+        Verb verb = command.verb();
+        String key = request.topic() + " " + (verb.group() == Verb.Group.APPEND ? "append" : verb);
+        if (!(reply instanceof Reply.Err err)
+                || !(err.code().mayRetry() || err.code().mayHaveHappened())) {
+            streaks.remove(key);
+            return;
+        }
+        long now = time.millis();
+        Streak before = streaks.get(key);
+        boolean isRetry =
+                before != null
+                        && dueMillis - before.lastMillis() <= RETRY_MILLIS_MAX
+                        && now - before.lastMillis() <= Node.RPC_MILLIS + RETRY_MILLIS_MAX;
+        var streak =
+                new Streak(isRetry ? Objects.requireNonNull(before).sinceMillis() : dueMillis, now);
+        streaks.put(key, streak);
+        if (now - streak.sinceMillis() >= FAILING_MILLIS) {
+            requireUnhealthy(
+                    () -> streak.equals(streaks.get(key)) && time.millis() - now < Node.RPC_MILLIS,
+                    command,
+                    reply);
+        }
+    }
+
+    /**
+     * The client must still be stuck a moment after the verdict, since a fault may just have ended.
+     */
+    private void requireUnhealthy(BooleanSupplier isStuck, Command command, Object outcome) {
+        if (isChecking || !isStuck.getAsBoolean()) {
+            return;
+        }
+        isChecking = true;
+        check.verdict()
+                .thenCombine(member.process.delay(RETRY_MILLIS_MAX), (verdict, waited) -> verdict)
+                .whenComplete(
+                        (verdict, failure) -> {
+                            isChecking = false;
+                            if (failure != null) {
+                                time.fail(
+                                        "the health check of node " + id() + " failed: " + failure);
+                            } else if (verdict.status() == Verdict.Status.HEALTHY
+                                    && isStuck.getAsBoolean()) {
+                                time.fail(
+                                        "honest health: node %d reports healthy, but a client is stuck at %s with %s"
+                                                .formatted(id(), command, outcome));
+                            }
+                        });
+    }
+
+    @Override
+    public int id() {
+        return member.process.id;
+    }
+
+    @Override
+    public ClusterMetadata view() {
+        return member.view();
+    }
+
+    @Override
+    public Set<Integer> liveNodes() {
+        return member.live();
+    }
+
+    @Override
+    public int metadataLeader() {
+        return cluster.consensus
+                .leader()
+                .map(leader -> leader.process.id)
+                .filter(leader -> cluster.network.connects(id(), leader))
+                .orElse(0);
+    }
+
+    @Override
+    public boolean hasLease() {
+        return member.leaseDeadlineNanos() - member.process.nanoTime() > 0;
+    }
+
+    @Override
+    public ReplicaCounts replicaCounts() {
+        ReplicaCounts known = census.count(this::view, this::liveNodes).replicas();
+        int lagging = parts.plane().laggingSegments().size();
+        return new ReplicaCounts(
+                known.segments() + lagging, known.replicas() + lagging, known.lost(), lagging);
+    }
+}

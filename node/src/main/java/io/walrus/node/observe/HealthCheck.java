@@ -1,0 +1,196 @@
+package io.walrus.node.observe;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.routing.DataPlane;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SharedRounds;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.text.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Asks every member for its {@link NodeCondition}, and makes the {@link Verdict} from the answers.
+ * It runs only on request, and concurrent requests share a round. Any thread; nothing blocks.
+ */
+public final class HealthCheck {
+
+    /** What the check needs to know about this node's place in the cluster. */
+    public interface Member {
+        int id();
+
+        ClusterMetadata view();
+
+        Set<Integer> liveNodes();
+
+        /** The metadata leader that this node knows; 0 if none. */
+        int metadataLeader();
+
+        boolean hasLease();
+
+        ReplicaCounts replicaCounts();
+    }
+
+    /** The parts of a serving node. */
+    public record Parts(DataPlane plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
+
+    private static final long ANSWER_MILLIS_MAX = 3_000;
+
+    /** A node that has stopped sending heartbeats is unlikely to answer. */
+    private static final long NOT_LIVE_MILLIS_MAX = 1_000;
+
+    /** A shorter wait for memory is ordinary backpressure. */
+    private static final long MEMORY_WAIT_MILLIS = 500;
+
+    private final Member self;
+    private final Parts parts;
+    private final Scheduler scheduler;
+    private final Executor worker;
+    private final TopicFaults topics = new TopicFaults();
+    private final SharedRounds<Verdict> rounds = new SharedRounds<>(this::round);
+
+    /**
+     * @param worker runs the work that may visit many topics; it must not depend on the disk
+     */
+    public HealthCheck(Member self, Parts parts, Scheduler scheduler, Executor worker) {
+        this.self = self;
+        this.parts = parts;
+        this.scheduler = scheduler;
+        this.worker = worker;
+    }
+
+    /** Notes which topics have changed. Without these calls, each new view is compared in full. */
+    public void onChange(ViewChange change) {
+        topics.onChange(change);
+    }
+
+    /** Completes with a verdict whose facts are all newer than this call. */
+    public CompletionStage<Verdict> verdict() {
+        return rounds.next();
+    }
+
+    /** This node's own condition, which it reports to the node that makes a check. */
+    public CompletionStage<NodeCondition> condition() {
+        boolean wasWaiting = isWaitingForMemory();
+        return scheduler
+                .delay(wasWaiting ? MEMORY_WAIT_MILLIS : 0)
+                .thenApplyAsync(over -> condition(wasWaiting && isWaitingForMemory()), worker);
+    }
+
+    private NodeCondition condition(boolean lacksMemory) {
+        var faults =
+                new ArrayList<>(
+                        LocalFaults.of(self.id(), self.view(), parts.plane(), parts.store()));
+        if (lacksMemory) {
+            faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
+        }
+        return new NodeCondition(
+                self.id(),
+                self.metadataLeader(),
+                self.hasLease(),
+                self.replicaCounts().lagging(),
+                faults,
+                true);
+    }
+
+    /** No client waits for the other two shares. */
+    private boolean isWaitingForMemory() {
+        return Stream.of(NodeMemory.Use.values())
+                .filter(
+                        use ->
+                                use != NodeMemory.Use.READ_AHEAD
+                                        && use != NodeMemory.Use.REPLICATION)
+                .anyMatch(use -> parts.memory().budget(use).waiting() > 0);
+    }
+
+    private CompletionStage<Verdict> round() {
+        List<CompletableFuture<NodeCondition>> others =
+                self.view().nodes().values().stream()
+                        .filter(node -> node.id() != self.id())
+                        .map(this::ask)
+                        .toList();
+        return CompletableFuture.allOf(others.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(answered -> condition())
+                .thenApplyAsync(
+                        own -> decide(own, others.stream().map(CompletableFuture::join)), worker);
+    }
+
+    private Verdict decide(NodeCondition own, Stream<NodeCondition> others) {
+        ClusterMetadata view = self.view();
+        ReplicaCounts replicas = self.replicaCounts();
+        return Verdict.of(
+                own,
+                Stream.concat(Stream.of(own), others).toList(),
+                view,
+                replicas.segments() - replicas.lagging(),
+                nodes -> topics.in(view, nodes));
+    }
+
+    private CompletableFuture<NodeCondition> ask(NodeMetadata node) {
+        var answer = new CompletableFuture<NodeCondition>();
+        boolean isExpected =
+                self.liveNodes().contains(node.id()) || self.view().isDraining(node.id());
+        long millis = isExpected ? ANSWER_MILLIS_MAX : NOT_LIVE_MILLIS_MAX;
+        Runnable cancel = scheduler.scheduleTimeout(millis, () -> answer.complete(down(node)));
+        parts.peers()
+                .askNode(node, new Command.Health())
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Err err
+                                    && err.code() == ErrorCode.NO_COMMAND) {
+                                parts.peers()
+                                        .metrics(node)
+                                        .onSuccess(
+                                                metrics ->
+                                                        answer.complete(
+                                                                read(
+                                                                        node,
+                                                                        metrics,
+                                                                        NodeCondition
+                                                                                ::fromMetrics)));
+                            } else {
+                                answer.complete(read(node, reply, NodeCondition::fromJson));
+                            }
+                        });
+        return answer.whenComplete((condition, never) -> cancel.run());
+    }
+
+    private NodeCondition read(
+            NodeMetadata node, Reply reply, Function<JsonObject, NodeCondition> parser) {
+        if (!(reply instanceof Reply.Json json)) {
+            return down(node);
+        }
+        try {
+            NodeCondition condition = parser.apply(new JsonObject(json.text()));
+            return condition.id() == node.id()
+                    ? condition
+                    : NodeCondition.down(
+                            node.id(),
+                            "node %d answers at %s".formatted(condition.id(), addressOf(node)));
+        } catch (RuntimeException malformed) {
+            return NodeCondition.down(node.id(), "its reply cannot be read: " + malformed);
+        }
+    }
+
+    private static NodeCondition down(NodeMetadata node) {
+        return NodeCondition.down(node.id(), "at " + addressOf(node));
+    }
+
+    private static String addressOf(NodeMetadata node) {
+        return HostPort.text(node.clientHost(), node.clientPort());
+    }
+}

@@ -1,0 +1,150 @@
+package io.walrus.node.observe;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Every reason for which a cluster is not healthy, most serious first. The labels never change, and
+ * the table in the docs is checked against this list.
+ *
+ * <p>In a message, {@code {node}} stands for the node's id, and {@code {N noun}} for the count with
+ * its noun.
+ */
+public enum HealthCode {
+    NOT_SERVING(
+            Severity.OUTAGE,
+            "Node {node} is starting or stopping, so it cannot check the cluster",
+            "Wait, or ask another node"),
+    CUT_OFF(
+            Severity.OUTAGE,
+            "Node {node} cannot reach a majority of the nodes, so it cannot write or check the topics",
+            "Start the missing nodes, check the network, or ask another node"),
+    NO_METADATA_LEADER(
+            Severity.OUTAGE,
+            "The cluster has no agreed metadata leader",
+            "Start the missing voters, and check the network between the Raft ports"),
+    NO_WRITABLE_NODE(
+            Severity.OUTAGE, "No node can write", "Fix the disks of the nodes that are listed"),
+    NO_TOPIC_LEADER(
+            Severity.OUTAGE,
+            "{N partition} cannot be written, because the leader or too many replicas are out of service",
+            "If a failover does not end this within seconds, bring back the nodes that are listed"),
+    SEGMENTS_MISSING(
+            Severity.OUTAGE,
+            "{N partition} cannot be read in full, because segments are missing from the cluster",
+            "Bring back the nodes that held them, or give the segments up"),
+    SEGMENTS_UNAVAILABLE(
+            Severity.OUTAGE,
+            "{N partition} cannot be read in full, because all replicas of a segment are down",
+            "Start the nodes that are down"),
+    NO_OFFSETS(
+            Severity.OUTAGE,
+            "The offsets of {N partition} are unknown, because too few replicas are up to seal a segment",
+            "Start the nodes that are down"),
+    SEAL_STALLED(
+            Severity.OUTAGE,
+            "On node {node}, the seal or rollover of {N segment} cannot finish",
+            "The node's log has the cause, and the work resumes once that is fixed"),
+    ENTRIES_UNREADABLE(
+            Severity.OUTAGE,
+            "Node {node} has damage in the only replica of {N segment}",
+            "Restore the topic from a backup, or skip the damage with 'walrus topic trim'"),
+    GROUP_STATE_LOST(
+            Severity.OUTAGE,
+            "Node {node} has lost the state of groups in {N partition}",
+            "Requests to those groups name the command that resets them"),
+    GROUP_NOT_LOADED(
+            Severity.OUTAGE,
+            "Node {node} cannot load the state of groups in {N partition}",
+            "Bring back the nodes that hold it, and loading resumes by itself"),
+    REQUESTS_FAILING(
+            Severity.OUTAGE,
+            "On node {node}, requests for {N partition} keep failing",
+            "Check that node's log, and its connections to the other nodes"),
+    NODE_DOWN(
+            Severity.FAULT,
+            "Node {node} is not responding",
+            "Start it, or remove it with 'walrus node remove {node}'"),
+    LOG_FAILED(
+            Severity.FAULT,
+            "Node {node} cannot write, because its log has failed",
+            "Check its disk, and then restart it"),
+    DISK_FULL(
+            Severity.FAULT,
+            "Node {node} cannot write, because its disk is full",
+            "Free some space, or set a limit with 'walrus cluster retention'"),
+    DISK_HANGS(
+            Severity.FAULT,
+            "Node {node} cannot write, because its disk does not respond",
+            "Check the disk, or replace the node"),
+    NO_LEASE(
+            Severity.FAULT,
+            "Node {node} cannot write, because it has no lease",
+            "Check the network between its Raft port and the metadata leader"),
+    COPY_STALLED(
+            Severity.FAULT,
+            "On node {node}, the copying of {N segment} cannot finish",
+            "The node's log has the cause, and the work resumes once that is fixed"),
+    TOO_FEW_REPLICAS(
+            Severity.RISK,
+            "There are too few replicas of {N segment}",
+            "Walrus copies them if enough nodes are up, so stop no other node until then"),
+    SEALING(
+            Severity.RISK,
+            "A segment is being sealed after a failover in {N partition}",
+            "Readers resume when that is done, normally within seconds"),
+    REPLICAS_DAMAGED(
+            Severity.RISK,
+            "Node {node} has damage in {N file} of segments or shared cursors",
+            "Walrus repairs it from the other nodes; check the disk"),
+    MEMORY_EXHAUSTED(
+            Severity.RISK,
+            "On node {node}, requests are waiting for memory",
+            "Slow down the clients, or raise the option memoryBytesMax"),
+    RESTORE_UNFINISHED(
+            Severity.RISK,
+            "A restore from a backup is unfinished",
+            "Wait for 'walrus restore', or run it again"),
+    OTHER(
+            Severity.RISK,
+            "Node {node} reports a problem that this release does not know",
+            "Ask that node for the details");
+
+    /** What a reason means for the verdict, and for the exit code of {@code cluster health}. */
+    enum Severity {
+        /** Some requests cannot be served. */
+        OUTAGE(Verdict.Status.FAILING, true),
+        /** A node or a repair does not work, although clients may not notice. */
+        FAULT(Verdict.Status.DEGRADED, true),
+        /** Every node works, but the cluster has not finished something. */
+        RISK(Verdict.Status.DEGRADED, false);
+
+        final Verdict.Status status;
+        final boolean failsCheck;
+
+        Severity(Verdict.Status status, boolean failsCheck) {
+            this.status = status;
+            this.failsCheck = failsCheck;
+        }
+    }
+
+    final Severity severity;
+    final String problem;
+    final String advice;
+
+    HealthCode(Severity severity, String problem, String advice) {
+        this.severity = severity;
+        this.problem = problem;
+        this.advice = advice;
+    }
+
+    /** The name in JSON and metrics, such as {@code node_down}. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    static Optional<HealthCode> labelled(String label) {
+        return Arrays.stream(values()).filter(code -> code.label().equals(label)).findFirst();
+    }
+}

@@ -1,0 +1,136 @@
+package io.walrus.node.observe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** How reports become a verdict, and how that is shown. The simulation covers the causes. */
+final class VerdictTest {
+
+    private static NodeCondition node(int id, HealthReason... faults) {
+        return new NodeCondition(id, 1, true, 0, List.of(faults), true);
+    }
+
+    private static Verdict verdictOf(NodeCondition... nodes) {
+        return Verdict.of(nodes[0], List.of(nodes), ClusterMetadata.EMPTY, 0, up -> List.of());
+    }
+
+    private static List<HealthCode> codes(Verdict verdict) {
+        return verdict.reasons().stream().map(HealthReason::code).toList();
+    }
+
+    @Test
+    void docsListEveryCodeWithItsVerdictAndExitCode() throws IOException {
+        String page =
+                Files.readString(
+                        Path.of(
+                                System.getProperty("walrus.root", ".."),
+                                "node/docs/monitoring.md"));
+        for (HealthCode code : HealthCode.values()) {
+            assertThat(page)
+                    .contains(
+                            "| `%s` | %s | %d |"
+                                    .formatted(
+                                            code.label(),
+                                            code.severity.status.label(),
+                                            code.severity.failsCheck ? 1 : 0));
+            assertThat(HealthReason.of(code, 1).message()).doesNotContain("{");
+        }
+    }
+
+    @Test
+    void codesAreOrderedBySeverity() {
+        assertThat(List.of(HealthCode.values())).extracting(code -> code.severity).isSorted();
+    }
+
+    @Test
+    void onlyNodeWithAFailedLogIsFailingEvenWithoutTopics() {
+        Verdict verdict = verdictOf(node(1, HealthReason.of(HealthCode.LOG_FAILED, 1)));
+
+        assertThat(codes(verdict))
+                .containsExactly(HealthCode.NO_WRITABLE_NODE, HealthCode.LOG_FAILED);
+        assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+    }
+
+    @Test
+    void nodesThatAnswerButHaveNoLeaderOrSeveralAreFailing() {
+        var leaderless = new NodeCondition(1, 0, false, 0, List.of(), true);
+        var otherLeader = new NodeCondition(2, 2, true, 0, List.of(), true);
+
+        assertThat(codes(verdictOf(leaderless))).containsExactly(HealthCode.NO_METADATA_LEADER);
+        assertThat(codes(verdictOf(node(1), otherLeader)))
+                .containsExactly(HealthCode.NO_METADATA_LEADER);
+        assertThat(codes(verdictOf(leaderless, otherLeader))).containsExactly(HealthCode.NO_LEASE);
+    }
+
+    @Test
+    void earlierReleaseIsJudgedByItsMetricsAndListedAsPartlyChecked() {
+        var metrics =
+                new JsonObject(
+                        """
+                        {"id":2,"current_leader":1,"disk_full":true,"replicas":{"lagging_segments":4},
+                         "stalled":{"count":1,"longest":[
+                           {"operation":"seal","topic":"t","segment":7,"millis":12400,"cause":"no space"}]}}""");
+
+        Verdict verdict = verdictOf(node(1), NodeCondition.fromMetrics(metrics));
+
+        assertThat(codes(verdict))
+                .containsExactly(
+                        HealthCode.SEAL_STALLED, HealthCode.DISK_FULL, HealthCode.TOO_FEW_REPLICAS);
+        assertThat(verdict.partlyChecked()).containsExactly(2);
+    }
+
+    @Test
+    void faultOfALaterReleaseIsNotIgnored() {
+        String json =
+                node(2, HealthReason.of(HealthCode.DISK_FULL, 2))
+                        .toJson()
+                        .replace("disk_full", "on_fire");
+
+        Verdict verdict = verdictOf(node(1), NodeCondition.fromJson(new JsonObject(json)));
+
+        assertThat(verdict.status()).isEqualTo(Verdict.Status.DEGRADED);
+        assertThat(verdict.reasons().get(0).message()).contains("Node 2", "on_fire");
+    }
+
+    @Test
+    void messageNamesOnlyTopicsThatTheClientMayKnow() {
+        Verdict verdict =
+                verdictOf(
+                        node(
+                                1,
+                                new HealthReason(
+                                        HealthCode.REQUESTS_FAILING,
+                                        1,
+                                        2,
+                                        "pay@1",
+                                        "GET on pay@1")));
+
+        assertThat(verdict.toJson("pay"::equals).encode())
+                .contains(
+                        "requests for 2 partitions keep failing (for example, GET on pay@1). Check");
+        assertThat(verdict.toJson(topic -> false).encode())
+                .contains("requests_failing")
+                .doesNotContain("pay");
+    }
+
+    @Test
+    void metricsShowTheVerdictAndItsReasons() {
+        var status = new FakeNodeStatus();
+        var metrics = new NodeMetrics(status, new EventLog(() -> 0));
+
+        metrics.show(verdictOf(node(1), node(2), NodeCondition.down(3, "")));
+
+        assertThat(metrics.page(List.of(), List.of(), List.of()))
+                .contains(
+                        "walrus_health{node=\"1\"} 1.0",
+                        "walrus_health_reason{node=\"1\",reason=\"node_down\"} 1.0",
+                        "walrus_health_reason{node=\"1\",reason=\"disk_full\"} 0.0");
+    }
+}
