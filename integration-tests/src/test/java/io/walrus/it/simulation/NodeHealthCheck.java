@@ -5,6 +5,7 @@ import io.walrus.node.observe.HealthCheck;
 import io.walrus.node.observe.ReplicaCounts;
 import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.Verdict;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -76,6 +77,10 @@ final class NodeHealthCheck implements HealthCheck.Member {
             throw new AssertionError("node " + id() + " has not finished its health check");
         }
         return verdict.join();
+    }
+
+    NodeMemory memory() {
+        return parts.memory();
     }
 
     void answerPeer(Consumer<Reply> answer) {

@@ -56,6 +56,8 @@ public final class HealthCheck {
     /** A shorter wait for memory is ordinary backpressure. */
     private static final long MEMORY_WAIT_MILLIS = 500;
 
+    private static final long PROBE_MILLIS_MAX = 200;
+
     private final Member self;
     private final Parts parts;
     private final Scheduler scheduler;
@@ -88,7 +90,21 @@ public final class HealthCheck {
         boolean wasWaiting = isWaitingForMemory();
         return scheduler
                 .delay(wasWaiting ? MEMORY_WAIT_MILLIS : 0)
-                .thenApplyAsync(over -> condition(wasWaiting && isWaitingForMemory()), worker);
+                .thenCombineAsync(
+                        probeDisk(),
+                        (waited, probed) -> condition(wasWaiting && isWaitingForMemory()),
+                        worker);
+    }
+
+    /**
+     * An idle node may not have noticed that its disk is full. A disk that hangs is not awaited.
+     */
+    private CompletionStage<Boolean> probeDisk() {
+        var isAnswered = new CompletableFuture<Boolean>();
+        Runnable cancel =
+                scheduler.scheduleTimeout(PROBE_MILLIS_MAX, () -> isAnswered.complete(false));
+        parts.store().disk().check().thenRun(() -> isAnswered.complete(true));
+        return isAnswered.whenComplete((answered, never) -> cancel.run());
     }
 
     private NodeCondition condition(boolean lacksMemory) {
