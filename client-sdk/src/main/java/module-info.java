@@ -9,6 +9,9 @@ module io.walrus.client {
     // Vert.x needs Jackson for JSON but declares it as optional. Replies such as STATE and METRICS
     // are JSON, and so are options.
     requires transitive com.fasterxml.jackson.core;
+    // Vert.x brings these two, which HostLookups uses.
+    requires io.netty.common;
+    requires io.netty.resolver;
     requires static transitive info.picocli;
     requires static HdrHistogram;
     requires static org.jline;

@@ -97,10 +97,22 @@ final class LeaderConnections {
                                 addresses.put(Integer.valueOf(node.getKey()), address);
                             }
                         });
+                closeFormerAddresses();
             } catch (DecodeException | ClassCastException | IllegalArgumentException otherForm) {
                 // a server with another form of METRICS is used through any connection
             }
         }
+    }
+
+    private void closeFormerAddresses() {
+        for (String address : List.copyOf(connections.keySet())) {
+            if (!addresses.containsValue(address) && connections.get(address) != any) {
+                NodeConnection former = connections.remove(address);
+                lastAnswered = lastAnswered == former ? any : lastAnswered;
+                former.close();
+            }
+        }
+        avoidedUntil.keySet().retainAll(connections.values());
     }
 
     private NodeConnection connectionTo(int node) {

@@ -64,7 +64,7 @@ final class TcpSession implements FrameHandler {
     void start() {
         metrics.connectionOpened();
         socket.exceptionHandler(failure -> lose("the connection failed", failure));
-        socket.closeHandler(closed -> lose(whyClosed(), null));
+        socket.closeHandler(closed -> lose(whyClosed(socket, heard), null));
         socket.drainHandler(
                 drained -> {
                     if (!lost) {
@@ -168,7 +168,7 @@ final class TcpSession implements FrameHandler {
     }
 
     /** To a port that wants TLS, a request without it is no request; it hangs up. */
-    private String whyClosed() {
+    static String whyClosed(NetSocket socket, boolean heard) {
         return heard || socket.isSsl()
                 ? "the server closed the connection"
                 : "the server closed the connection without replying; does it require TLS?";

@@ -46,6 +46,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final WalrusClientOptions options;
     private final boolean isForLongPolls;
     private final List<SocketAddress> addresses;
+    private final HostLookups hosts;
     private final LongSupplier nanoClock;
     private final ReconnectBackoff pause;
     private final AdmissionGate gate;
@@ -76,7 +77,13 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     static TcpTransport create(Vertx vertx, Context eventLoop, WalrusClientOptions options) {
         return new TcpTransport(
-                vertx, options, System::nanoTime, RandomGenerator.getDefault(), eventLoop, false);
+                vertx,
+                options,
+                System::nanoTime,
+                RandomGenerator.getDefault(),
+                eventLoop,
+                new HostLookups(vertx),
+                false);
     }
 
     private TcpTransport(
@@ -85,7 +92,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             LongSupplier nanoClock,
             RandomGenerator random,
             Context context,
+            HostLookups hosts,
             boolean isForLongPolls) {
+        this.hosts = hosts;
         this.isForLongPolls = isForLongPolls;
         this.vertx = vertx;
         this.context = context;
@@ -103,7 +112,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         this.longPolls =
                 new LongPollConnections(
                         context,
-                        () -> new TcpTransport(vertx, options, nanoClock, random, context, true));
+                        () ->
+                                new TcpTransport(
+                                        vertx, options, nanoClock, random, context, hosts, true));
         this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
 
@@ -360,10 +371,25 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             return;
         }
         SocketAddress address = addresses.get(addressIndex);
-        net().connect(address)
+        // A proxy resolves the name itself.
+        boolean isProxied = options.getNetClientOptions().getProxyOptions() != null;
+        (isProxied ? Future.succeededFuture(address) : hosts.resolve(address))
+                .compose(this::open)
                 .onComplete(
                         socket -> onConnected(socket, address),
                         failure -> onConnectFailed(address, failure, tried));
+    }
+
+    private Future<NetSocket> open(SocketAddress resolved) {
+        if (ended.future().isComplete()) {
+            return Future.failedFuture("the client is closed");
+        }
+        ServerCheck check = options.getServerCheck();
+        Future<NetSocket> opened = net().connect(resolved);
+        return check == null
+                ? opened
+                : opened.compose(
+                        socket -> Handshake.run(vertx, socket, options, check).map(socket));
     }
 
     private void onConnected(NetSocket socket, SocketAddress address) {
@@ -376,7 +402,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         connecting = false;
         heardNanos = nanoClock.getAsLong();
         session = fresh;
-        if (!options.getToken().isEmpty()) {
+        if (!options.getToken().isEmpty() && options.getServerCheck() == null) {
             authenticate(fresh);
         }
         pump();

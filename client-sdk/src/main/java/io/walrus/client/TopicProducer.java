@@ -322,7 +322,10 @@ final class TopicProducer {
 
     private void onFailure(PendingAppend append, WalrusClientException failure) {
         needsRecovery = true;
-        boolean isUnreachable = failure.kind() == Kind.CANNOT_CONNECT && connection != any;
+        // The connection to a leader is closed when that node moves to another address.
+        boolean isUnreachable =
+                (failure.kind() == Kind.CANNOT_CONNECT || failure.kind() == Kind.CLOSED)
+                        && connection != any;
         if (isUnreachable) {
             leaders.avoid(connection);
         }

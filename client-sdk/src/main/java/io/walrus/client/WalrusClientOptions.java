@@ -39,6 +39,7 @@ public final class WalrusClientOptions {
     private NetClientOptions net = new NetClientOptions();
     private @Nullable TracingPolicy tracingPolicy;
     private ClientMetrics metrics = ClientMetrics.NONE;
+    private @Nullable ServerCheck serverCheck;
 
     /** Creates the default options. */
     public WalrusClientOptions() {}
@@ -75,6 +76,7 @@ public final class WalrusClientOptions {
         net = new NetClientOptions(other.net);
         tracingPolicy = other.tracingPolicy;
         metrics = other.metrics;
+        serverCheck = other.serverCheck;
     }
 
     /**
@@ -357,6 +359,21 @@ public final class WalrusClientOptions {
     /** Sets the receiver of the client's measurements. This option has no JSON form. */
     public WalrusClientOptions setMetrics(ClientMetrics metrics) {
         this.metrics = Objects.requireNonNull(metrics, "metrics");
+        return this;
+    }
+
+    /** Returns the check for new connections, or null if there is none, which is the default. */
+    public @Nullable ServerCheck getServerCheck() {
+        return serverCheck;
+    }
+
+    /**
+     * Sets a check that each new connection must pass before it carries a request, at the cost of
+     * one round trip. A server that fails it, or that refuses the token, counts as unreachable.
+     * This option has no JSON form.
+     */
+    public WalrusClientOptions setServerCheck(@Nullable ServerCheck serverCheck) {
+        this.serverCheck = serverCheck;
         return this;
     }
 

@@ -1,0 +1,84 @@
+package io.walrus.client;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.NetSocket;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.FrameHandler;
+import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.FrameRefused;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.ReplyParser;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Authenticates a new connection and applies a {@link ServerCheck}, before any other request is
+ * written. Used on the connection's event loop.
+ */
+final class Handshake implements FrameHandler {
+
+    private final ServerCheck check;
+    private final Deque<Command> unanswered = new ArrayDeque<>();
+    private final Promise<Void> verified = Promise.promise();
+
+    private Handshake(ServerCheck check) {
+        this.check = check;
+    }
+
+    /** Succeeds if the server accepts the token and passes the check; else closes the socket. */
+    static Future<Void> run(
+            Vertx vertx, NetSocket socket, WalrusClientOptions options, ServerCheck check) {
+        var handshake = new Handshake(check);
+        if (!options.getToken().isEmpty()) {
+            handshake.unanswered.add(new Command.Auth(options.getToken()));
+        }
+        handshake.unanswered.add(new Command.Hello());
+        return handshake.start(vertx, socket, options.getRequestTimeoutMillis());
+    }
+
+    private Future<Void> start(Vertx vertx, NetSocket socket, long timeoutMillis) {
+        FrameParser frames = FrameParser.ofReplies();
+        socket.handler(read -> frames.parse(read, this));
+        socket.exceptionHandler(verified::tryFail);
+        socket.closeHandler(closed -> verified.tryFail(TcpSession.whyClosed(socket, false)));
+        long timer =
+                vertx.setTimer(
+                        timeoutMillis,
+                        late -> verified.tryFail("no reply within " + timeoutMillis + " ms"));
+        Buffer requests = Buffer.buffer();
+        unanswered.forEach(request -> CommandWriter.append(requests, request));
+        socket.write(requests);
+        return verified.future()
+                .andThen(done -> vertx.cancelTimer(timer))
+                .onFailure(refused -> socket.close());
+    }
+
+    @Override
+    public void onFrame(Buffer bytes, int start, int end) {
+        Command request = unanswered.poll();
+        if (request == null || verified.future().isComplete()) {
+            return;
+        }
+        try {
+            Reply reply = ReplyParser.parse(request.verb(), bytes, start, end);
+            if (reply instanceof Reply.Err err) {
+                verified.tryFail("the server refused " + request.verb() + ": " + err.message());
+            } else if (unanswered.isEmpty()) {
+                check.mismatch(new JsonObject(((Reply.Json) reply).text()))
+                        .ifPresentOrElse(verified::tryFail, verified::tryComplete);
+            }
+        } catch (RuntimeException unreadable) {
+            verified.tryFail("cannot verify the server: " + unreadable.getMessage());
+        }
+    }
+
+    @Override
+    public void onRefused(FrameRefused refused) {
+        verified.tryFail(FrameRefused.insteadOfReply(refused.lengthBytes()));
+    }
+}
