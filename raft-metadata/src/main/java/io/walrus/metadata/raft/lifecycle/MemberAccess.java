@@ -71,6 +71,18 @@ record MemberAccess(
         return isReplaced || !isThere ? Access.GUEST : Access.MEMBER;
     }
 
+    /** The name of a removed member can pass to a node with another id. */
+    @Override
+    public boolean isCurrent(Hello hello) {
+        for (NodeMetadata node : published.view().nodes().values()) {
+            if (node.raftName().equals(hello.raftAddress())
+                    && !node.storeId().equals(hello.storeId())) {
+                return false;
+            }
+        }
+        return MemberPolicy.super.isCurrent(hello);
+    }
+
     @Override
     public String addressOf(String raftName) {
         return members.addressOf(raftName);

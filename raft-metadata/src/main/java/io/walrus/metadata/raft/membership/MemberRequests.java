@@ -13,9 +13,9 @@ import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.RaftNode;
 import io.walrus.metadata.raft.replication.SingleThreadExecutor;
 import io.walrus.metadata.raft.storage.StoreIdentity;
+import io.walrus.metadata.raft.transport.Callee;
 import io.walrus.metadata.raft.transport.IncomingCall;
 import io.walrus.metadata.raft.transport.MemberPort;
-import io.walrus.metadata.raft.transport.PeerConnection;
 import io.walrus.metadata.raft.transport.PortMessages;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class MemberRequests {
         }
         byte[] body = codec.encode("join", new PortMessages.JoinRequest(self));
         String leader = raftNode.leaderName().orElse("");
-        PeerConnection.Callee callee = new PeerConnection.Callee(leader, levelOf(self));
+        Callee callee = new Callee(leader, levelOf(self));
         return port.call(
                         address.orElseGet(() -> members.addressOf(leader)),
                         callee,
@@ -197,11 +197,7 @@ public final class MemberRequests {
             call.fail("no leader is known here");
             return;
         }
-        port.callMember(
-                        new PeerConnection.Callee(leader.get(), featureLevel),
-                        call.name(),
-                        call.body(),
-                        2_000)
+        port.callMember(new Callee(leader.get(), featureLevel), call.name(), call.body(), 2_000)
                 .whenComplete(
                         (reply, failure) -> {
                             if (failure == null) {

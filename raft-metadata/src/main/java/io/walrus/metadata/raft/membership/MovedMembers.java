@@ -5,8 +5,8 @@ import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.SingleThreadExecutor;
 import io.walrus.metadata.raft.storage.StoreIdentity;
+import io.walrus.metadata.raft.transport.Callee;
 import io.walrus.metadata.raft.transport.MemberPort;
-import io.walrus.metadata.raft.transport.PeerConnection;
 import io.walrus.metadata.raft.transport.PortException;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.HashSet;
@@ -68,7 +68,7 @@ public final class MovedMembers {
         }
         port.call(
                         address,
-                        new PeerConnection.Callee(claim.raftName(), FeatureLevel.FIRST),
+                        new Callee(claim.raftName(), FeatureLevel.FIRST),
                         PortNames.CLUSTER,
                         codec.encode("cluster", "?"),
                         ANSWER_MILLIS)

@@ -9,8 +9,8 @@ import io.walrus.metadata.ProposalId;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.storage.StoreIdentity;
+import io.walrus.metadata.raft.transport.Callee;
 import io.walrus.metadata.raft.transport.MemberPort;
-import io.walrus.metadata.raft.transport.PeerConnection;
 import io.walrus.metadata.raft.transport.PortException;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.ArrayDeque;
@@ -260,7 +260,7 @@ public final class Proposer {
     private CompletableFuture<List<Outcome>> call(String leader, List<Flight> batch) {
         int level = batch.size() > 1 ? FeatureLevel.BATCHES : batch.get(0).command.featureLevel();
         return port.callMember(
-                        new PeerConnection.Callee(leader, level),
+                        new Callee(leader, level),
                         PortNames.PROPOSE,
                         MetadataCodec.batchOf(batch.stream().map(flight -> flight.body).toList()),
                         Math.min(TRY_MILLIS, timeoutMillis))

@@ -9,6 +9,14 @@ public interface MemberPolicy {
     /** How far somebody with that proved hello is trusted. */
     Access accessOf(Hello hello);
 
+    /**
+     * Whether the speaker of a proved hello is still the member that its Raft name stands for. This
+     * can end while a connection is open, when another store replaces it.
+     */
+    default boolean isCurrent(Hello hello) {
+        return accessOf(hello) != Access.GUEST;
+    }
+
     /** Where the member with that name in the Raft group can be called, {@code host:port}. */
     String addressOf(String raftName);
 

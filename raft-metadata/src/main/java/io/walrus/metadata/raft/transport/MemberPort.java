@@ -10,6 +10,7 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.SocketAddress;
 import io.walrus.metadata.FeatureLevel;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -41,6 +42,7 @@ public final class MemberPort {
     private static final System.Logger LOG = System.getLogger(MemberPort.class.getName());
     private static final long HELLO_TIMEOUT_MILLIS = 2_000;
     private static final int SESSIONS_MAX = 256;
+    private static final long ABANDONED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PortLoop loop;
 
@@ -52,6 +54,7 @@ public final class MemberPort {
 
     private final NetServer server;
     private final NetClient client;
+    private final HostLookups hosts;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Consumer<IncomingCall>> handlers = new ConcurrentHashMap<>();
     private final Set<String> onEventLoop = ConcurrentHashMap.newKeySet();
@@ -75,6 +78,7 @@ public final class MemberPort {
         this.work = work;
         this.connectTimeoutMillis = connectTimeoutMillis;
         this.loop = new PortLoop(vertx);
+        this.hosts = new HostLookups(vertx);
         this.server =
                 vertx.createNetServer(
                         new NetServerOptions().setTcpNoDelay(true).setReuseAddress(true));
@@ -114,12 +118,12 @@ public final class MemberPort {
 
     /** Whether a call to that address has a chance; starts connecting if need be. */
     public boolean isUsable(String address) {
-        return !closed && link(address).isUsable(PeerConnection.Callee.ANYBODY);
+        return !closed && link(address).isUsable(Callee.ANYBODY);
     }
 
     /** The same for a member by its name, wherever it is. */
     boolean isMemberUsable(String raftName) {
-        PeerConnection.Callee callee = new PeerConnection.Callee(raftName, FeatureLevel.FIRST);
+        Callee callee = new Callee(raftName, FeatureLevel.FIRST);
         return !closed && link(policy.addressOf(raftName)).isUsable(callee);
     }
 
@@ -129,29 +133,24 @@ public final class MemberPort {
      */
     public CompletableFuture<PortFrame> call(
             String address, String name, byte[] body, long timeoutMillis) {
-        return call(address, PeerConnection.Callee.ANYBODY, name, body, timeoutMillis);
+        return call(address, Callee.ANYBODY, name, body, timeoutMillis);
     }
 
     /** The same to a member by its name, wherever it is. */
     public CompletableFuture<PortFrame> callMember(
             String raftName, String name, byte[] body, long timeoutMillis) {
-        return callMember(
-                new PeerConnection.Callee(raftName, FeatureLevel.FIRST), name, body, timeoutMillis);
+        return callMember(new Callee(raftName, FeatureLevel.FIRST), name, body, timeoutMillis);
     }
 
     /** The same if it understands what is said. */
     public CompletableFuture<PortFrame> callMember(
-            PeerConnection.Callee callee, String name, byte[] body, long timeoutMillis) {
+            Callee callee, String name, byte[] body, long timeoutMillis) {
         return call(policy.addressOf(callee.raftName()), callee, name, body, timeoutMillis);
     }
 
     /** Sends a request to that address, if it is that member who is there. */
     public CompletableFuture<PortFrame> call(
-            String address,
-            PeerConnection.Callee callee,
-            String name,
-            byte[] body,
-            long timeoutMillis) {
+            String address, Callee callee, String name, byte[] body, long timeoutMillis) {
         if (closed) {
             return CompletableFuture.failedFuture(
                     new PortException(PortException.Kind.NOT_SENT, "this member is stopped"));
@@ -238,15 +237,17 @@ public final class MemberPort {
                 .onComplete(done -> loop.close());
     }
 
+    /** Each new address drops the abandoned ones, so members that keep moving leave none behind. */
     private PeerConnection link(String address) {
+        if (!links.containsKey(address)) {
+            links.values().removeIf(link -> link.closeIfAbandoned(ABANDONED_NANOS));
+        }
         return links.computeIfAbsent(address, this::newLink);
     }
 
     private PeerConnection newLink(String address) {
-        HostPort place = HostPort.parse(address);
         return new PeerConnection(
-                place.host(),
-                place.port(),
+                HostPort.parse(address),
                 this::connect,
                 policy,
                 security,
@@ -266,10 +267,8 @@ public final class MemberPort {
         loop.context()
                 .runOnContext(
                         now ->
-                                Future.<NetSocket>future(
-                                                socket ->
-                                                        client.connect(port, host)
-                                                                .onComplete(socket))
+                                hosts.resolve(SocketAddress.inetSocketAddress(port, host))
+                                        .compose(client::connect)
                                         .onComplete(opened));
     }
 

@@ -4,7 +4,6 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -37,8 +37,7 @@ public final class PeerConnection {
     /** Handshakes are expensive, and a wrong certificate is not replaced quickly. */
     private static final long TLS_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final String host;
-    private final int port;
+    private final HostPort address;
     private final Connector connector;
     private final MemberPolicy policy;
     private final PortSecurity security;
@@ -55,7 +54,7 @@ public final class PeerConnection {
     private final Map<Long, Pending> pending = new HashMap<>();
     private State state = State.IDLE;
     private Attempt attempt;
-    private long failedNanos;
+    private long failedNanos = System.nanoTime();
     private String lastFailure = "";
 
     private enum State {
@@ -77,20 +76,6 @@ public final class PeerConnection {
             Callee callee,
             long calledNanos) {}
 
-    /**
-     * Who has to be there for a call to be sent.
-     *
-     * @param raftName what the Raft group calls it; empty for anybody
-     * @param featureLevel the {@link io.walrus.metadata.FeatureLevel} that it has to understand
-     */
-    public record Callee(String raftName, int featureLevel) {
-        static final Callee ANYBODY = new Callee("", FeatureLevel.FIRST);
-
-        private boolean isNamed(String name) {
-            return raftName.isEmpty() || raftName.equals(name);
-        }
-    }
-
     /** How a connection is opened. */
     interface Connector {
 
@@ -107,15 +92,15 @@ public final class PeerConnection {
         private final String challenge;
         private String challenged = "";
         private NetSocket socket;
-        private boolean greeted;
+
+        /** The other side's hello; null until it has been accepted. */
+        private volatile Hello hello;
+
         private volatile boolean hasAskedForTls;
 
         /** True from the start of the TLS handshake until the first encrypted frame. */
         private boolean isUpgrading;
 
-        private int nodeId;
-        private String raftName = "";
-        private int featureLevel;
         private volatile long lastReadNanos = System.nanoTime();
 
         Attempt(String challenge) {
@@ -124,8 +109,7 @@ public final class PeerConnection {
     }
 
     PeerConnection(
-            String host,
-            int port,
+            HostPort address,
             Connector connector,
             MemberPolicy policy,
             PortSecurity security,
@@ -134,12 +118,11 @@ public final class PeerConnection {
             Executor work,
             long connectTimeoutMillis,
             Consumer<String> onOpen) {
-        this.host = host;
-        this.port = port;
+        this.address = address;
         this.connector = connector;
         this.policy = policy;
         this.security = security;
-        this.negotiation = new TlsNegotiation(security, address());
+        this.negotiation = new TlsNegotiation(security, address.toString());
         this.challenges = challenges;
         this.timer = timer;
         this.work = work;
@@ -152,24 +135,26 @@ public final class PeerConnection {
      * false for a moment after a failed attempt, and while somebody else is there.
      */
     boolean isUsable(Callee callee) {
+        closeIfMisdirected(callee);
         synchronized (lock) {
-            return ensureOpening() && (state != State.OPEN || callee.isNamed(attempt.raftName));
+            return ensureOpening() && (state != State.OPEN || callee.isNamed(attempt.hello));
         }
     }
 
     /** Sends a request; the answer, or a {@link PortException}. */
     CompletableFuture<PortFrame> call(Callee callee, String name, byte[] body, long timeoutMillis) {
         CompletableFuture<PortFrame> answer = new CompletableFuture<>();
+        closeIfMisdirected(callee);
         synchronized (lock) {
             if (!ensureOpening()) {
-                String why = address() + " cannot be reached: " + lastFailure;
+                String why = address + " cannot be reached: " + lastFailure;
                 return failed(answer, PortException.Kind.NOT_SENT, why);
             }
             if (pending.size() >= PENDING_MAX) {
                 return failed(
                         answer,
                         PortException.Kind.NOT_SENT,
-                        PENDING_MAX + " calls to " + address() + " are waiting for a response");
+                        PENDING_MAX + " calls to " + address + " are waiting for a response");
             }
             if (state == State.OPEN && !isThere(callee, attempt)) {
                 return notThere(answer, attempt, callee);
@@ -202,7 +187,7 @@ public final class PeerConnection {
     void describe(BiConsumer<Integer, Boolean> report) {
         synchronized (lock) {
             if (state == State.OPEN) {
-                report.accept(attempt.nodeId, attempt.socket.isSsl());
+                report.accept(attempt.hello.nodeId(), attempt.socket.isSsl());
             }
         }
     }
@@ -229,6 +214,33 @@ public final class PeerConnection {
         }
     }
 
+    /** Closes this permanently if no connection has been open or opening for that long. */
+    boolean closeIfAbandoned(long idleNanos) {
+        synchronized (lock) {
+            if (attempt == null && System.nanoTime() - failedNanos > idleNanos) {
+                state = State.CLOSED;
+            }
+            return state == State.CLOSED;
+        }
+    }
+
+    private void closeIfMisdirected(Callee callee) {
+        Attempt open;
+        synchronized (lock) {
+            open = state == State.OPEN ? attempt : null;
+        }
+        if (open != null) {
+            callee.mismatch(open.hello, address, policy)
+                    .ifPresent(why -> broken(open, why, State.FAILED));
+        }
+    }
+
+    private List<Callee> waitingCallees() {
+        synchronized (lock) {
+            return pending.values().stream().map(Pending::callee).distinct().toList();
+        }
+    }
+
     private boolean ensureOpening() {
         if (state == State.FAILED && System.nanoTime() - failedNanos < backoffNanos()) {
             return false;
@@ -248,8 +260,8 @@ public final class PeerConnection {
         attempt = opening;
         state = State.OPENING;
         connector.connect(
-                port,
-                host,
+                address.port(),
+                address.host(),
                 done -> {
                     if (done.succeeded()) {
                         connected(opening, done.result());
@@ -326,7 +338,7 @@ public final class PeerConnection {
         try {
             PortFrame frame = from.parser.next(PortFrame.BYTES_MAX);
             while (frame != null) {
-                if (from.greeted) {
+                if (from.hello != null) {
                     answered(frame);
                 } else {
                     greet(from, frame);
@@ -430,15 +442,20 @@ public final class PeerConnection {
                     });
             return;
         }
+        Optional<String> mismatch =
+                waitingCallees().stream()
+                        .flatMap(callee -> callee.mismatch(hello, address, policy).stream())
+                        .findFirst();
+        if (mismatch.isPresent()) {
+            broken(from, mismatch.get());
+            return;
+        }
         List<Pending> notForThis = new ArrayList<>();
         synchronized (lock) {
             if (attempt != from || state != State.OPENING) {
                 return;
             }
-            from.greeted = true;
-            from.nodeId = hello.nodeId();
-            from.raftName = hello.raftAddress();
-            from.featureLevel = hello.featureLevel();
+            from.hello = hello;
             state = State.OPEN;
             List<Long> inOrder = new ArrayList<>(pending.keySet());
             inOrder.sort(Long::compare);
@@ -458,23 +475,23 @@ public final class PeerConnection {
     }
 
     private static boolean isThere(Callee callee, Attempt at) {
-        return callee.isNamed(at.raftName) && at.featureLevel >= callee.featureLevel();
+        return callee.isNamed(at.hello) && at.hello.featureLevel() >= callee.featureLevel();
     }
 
     private CompletableFuture<PortFrame> notThere(
             CompletableFuture<PortFrame> answer, Attempt at, Callee callee) {
-        if (!callee.isNamed(at.raftName)) {
+        if (!callee.isNamed(at.hello)) {
             return failed(
                     answer,
                     PortException.Kind.NOT_SENT,
                     "%s is no longer %s, but %s"
-                            .formatted(address(), callee.raftName(), at.raftName));
+                            .formatted(address, callee.raftName(), at.hello.raftAddress()));
         }
         return failed(
                 answer,
                 PortException.Kind.TOO_OLD,
                 "%s runs a release that understands level %d, not %d; upgrade it"
-                        .formatted(address(), at.featureLevel, callee.featureLevel()));
+                        .formatted(address, at.hello.featureLevel(), callee.featureLevel()));
     }
 
     private void answered(PortFrame frame) {
@@ -514,10 +531,14 @@ public final class PeerConnection {
         failed(
                 call.answer(),
                 isOpen ? PortException.Kind.NO_ANSWER : PortException.Kind.NOT_SENT,
-                "no answer to " + call.frame().name() + " from " + address() + " in time");
+                "no answer to " + call.frame().name() + " from " + address + " in time");
     }
 
     private void broken(Attempt which, String why) {
+        broken(which, why, State.IDLE);
+    }
+
+    private void broken(Attempt which, String why, State ifWasOpen) {
         List<Pending> lost;
         boolean wasSent;
         synchronized (lock) {
@@ -529,7 +550,7 @@ public final class PeerConnection {
             failedNanos = System.nanoTime();
             lastFailure = why;
             if (state != State.CLOSED) {
-                state = wasSent ? State.IDLE : State.FAILED;
+                state = wasSent ? ifWasOpen : State.FAILED;
             }
             lost = new ArrayList<>(pending.values());
             pending.clear();
@@ -541,7 +562,7 @@ public final class PeerConnection {
                 wasSent ? PortException.Kind.NO_ANSWER : PortException.Kind.NOT_SENT;
         for (Pending call : lost) {
             call.timeout().cancel(false);
-            failed(call.answer(), kind, address() + ": " + why);
+            failed(call.answer(), kind, address + ": " + why);
         }
     }
 
@@ -549,9 +570,5 @@ public final class PeerConnection {
             CompletableFuture<PortFrame> answer, PortException.Kind kind, String why) {
         answer.completeExceptionally(new PortException(kind, why));
         return answer;
-    }
-
-    private String address() {
-        return new HostPort(host, port).toString();
     }
 }

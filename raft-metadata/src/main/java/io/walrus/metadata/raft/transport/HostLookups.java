@@ -1,0 +1,76 @@
+package io.walrus.metadata.raft.transport;
+
+import io.netty.util.NetUtil;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.internal.resolver.NameResolver;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Resolves host names, and keeps each result for one second. Used on one event loop.
+ *
+ * <p>The resolver of a Vert.x instance keeps a DNS record for as long as the record allows, and by
+ * default never reads the hosts file again. Only the application can change that, so each lookup
+ * uses a new resolver with the application's settings. The Java client, on which this module cannot
+ * depend, has a class of the same name.
+ */
+final class HostLookups {
+
+    private static final long KEEP_MILLIS = 1_000;
+
+    private final Vertx vertx;
+    private final Map<String, Future<InetAddress>> recent = new HashMap<>();
+
+    HostLookups(Vertx vertx) {
+        this.vertx = vertx;
+    }
+
+    /** The result keeps the host name, against which TLS verifies the certificate. */
+    Future<SocketAddress> resolve(SocketAddress address) {
+        String host = address.host();
+        if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
+            return Future.succeededFuture(address);
+        }
+        Future<InetAddress> lookup = recent.get(host);
+        if (lookup == null) {
+            lookup = Future.future(result -> lookUp(host).onComplete(result));
+            recent.put(host, lookup);
+            lookup.onComplete(done -> vertx.setTimer(KEEP_MILLIS, timer -> recent.remove(host)));
+        }
+        return lookup.map(
+                ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, address.port())));
+    }
+
+    private Future<InetAddress> lookUp(String host) {
+        NameResolver shared = ((VertxInternal) vertx).nameResolver();
+        NameResolver fresh;
+        try {
+            // The type of the first parameter differs between releases of Vert.x 5.
+            fresh =
+                    (NameResolver)
+                            NameResolver.class.getConstructors()[0].newInstance(
+                                    vertx, shared.options());
+        } catch (ReflectiveOperationException | IllegalArgumentException unavailable) {
+            return shared.resolve(host).compose(ip -> named(host, ip));
+        }
+        // NameResolver.close() would leave a listener on the event loop for every lookup.
+        return fresh.resolve(host)
+                .andThen(done -> fresh.nettyAddressResolverGroup().close())
+                .compose(ip -> named(host, ip));
+    }
+
+    /** A resolver may return the name with a search domain appended. */
+    private static Future<InetAddress> named(String host, InetAddress ip) {
+        try {
+            return Future.succeededFuture(InetAddress.getByAddress(host, ip.getAddress()));
+        } catch (UnknownHostException malformed) {
+            return Future.failedFuture(malformed);
+        }
+    }
+}
