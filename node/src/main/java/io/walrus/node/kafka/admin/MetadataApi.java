@@ -66,7 +66,9 @@ final class MetadataApi {
                                 createMissing(request, asked, isCurrent)
                                         .thenCompose(
                                                 missing ->
-                                                        replyOnceItFits(request, asked, missing)));
+                                                        replyOnceItFits(
+                                                                request, asked, missing,
+                                                                isCurrent)));
     }
 
     CompletionStage<DescribeClusterResponseData> describeCluster(KafkaRequest request) {
@@ -81,12 +83,13 @@ final class MetadataApi {
         if (data.includeClusterAuthorizedOperations()) {
             reply.setClusterAuthorizedOperations(operationsOnCluster(request.rights()));
         }
-        return catchUp(request).thenApply(isCurrent -> withBrokers(reply));
+        return catchUp(request).thenApply(isCurrent -> withBrokers(reply, isCurrent));
     }
 
-    private DescribeClusterResponseData withBrokers(DescribeClusterResponseData reply) {
+    private DescribeClusterResponseData withBrokers(
+            DescribeClusterResponseData reply, boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
-        for (Node broker : services.brokers().all(view)) {
+        for (Node broker : services.brokers().listing(view, isCurrent).all()) {
             reply.brokers()
                     .add(
                             new DescribeClusterBroker()
@@ -169,30 +172,35 @@ final class MetadataApi {
      * it is built, so they exceed the budget by only one reply for each event loop.
      */
     private CompletionStage<MetadataResponseData> replyOnceItFits(
-            KafkaRequest request, List<MetadataRequestTopic> asked, Map<String, Errors> missing) {
+            KafkaRequest request,
+            List<MetadataRequestTopic> asked,
+            Map<String, Errors> missing,
+            boolean isCurrent) {
         MemoryBudget replies = services.memory().budget(NodeMemory.Use.REPLIES);
         if (replies.freeBytes() >= 0) {
-            return CompletableFuture.completedStage(reply(request, asked, missing));
+            return CompletableFuture.completedStage(reply(request, asked, missing, isCurrent));
         }
         return request.awaitMemory(replies, 0)
                 .thenCompose(
                         turn -> {
                             turn.close();
-                            return replyOnceItFits(request, asked, missing);
+                            return replyOnceItFits(request, asked, missing, isCurrent);
                         });
     }
 
     private MetadataResponseData reply(
-            KafkaRequest request, List<MetadataRequestTopic> asked, Map<String, Errors> missing) {
+            KafkaRequest request,
+            List<MetadataRequestTopic> asked,
+            Map<String, Errors> missing,
+            boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
-        var describer =
-                new Describer(
-                        request, view, services.brokers().all(view), services.liveNodes().get());
+        Brokers.Listing brokers = services.brokers().listing(view, isCurrent);
+        var describer = new Describer(request, view, brokers.leaders(), services.liveNodes().get());
         var reply =
                 new MetadataResponseData()
                         .setClusterId(view.clusterId())
                         .setControllerId(services.nodeId());
-        for (Node broker : describer.brokers) {
+        for (Node broker : brokers.all()) {
             reply.brokers()
                     .add(
                             new MetadataResponseBroker()

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 
@@ -19,6 +20,7 @@ public final class Brokers {
 
     private final Node self;
     private final Supplier<Set<Integer>> liveNodes;
+    private final AtomicInteger referrals = new AtomicInteger();
 
     public Brokers(int nodeId, KafkaAddress advertised, Supplier<Set<Integer>> liveNodes) {
         this.self = broker(nodeId, advertised);
@@ -29,9 +31,41 @@ public final class Brokers {
         return self;
     }
 
-    /** Returns the brokers in the order of their ids. This node is always among them. */
+    /**
+     * Returns the brokers in the order of their ids. This node is always among them. A node that
+     * knows of no live node, such as a Raft leader that has lost its majority, lists every member.
+     */
     public List<Node> all(ClusterMetadata view) {
         Set<Integer> live = liveNodes.get();
+        return among(view, live.isEmpty() ? view.nodes().keySet() : live);
+    }
+
+    /**
+     * The brokers that a client is told about.
+     *
+     * @param leaders those of them that may be named as the leader of a partition
+     */
+    public record Listing(List<Node> all, List<Node> leaders) {}
+
+    /**
+     * Returns the brokers to tell a client about. A node that is cut off cannot know which nodes
+     * are live, so it lists them all. Clients connect only to leaders, so it also names another
+     * node as the leader of every partition, a different one each time, until the client finds the
+     * majority.
+     *
+     * @param isCurrent whether this node has just caught up with a majority
+     */
+    public Listing listing(ClusterMetadata view, boolean isCurrent) {
+        List<Node> all = isCurrent ? all(view) : among(view, view.nodes().keySet());
+        List<Node> others = all.stream().filter(broker -> broker.id() != self.id()).toList();
+        if (isCurrent || others.isEmpty()) {
+            return new Listing(all, all);
+        }
+        int turn = Math.floorMod(referrals.getAndIncrement(), others.size());
+        return new Listing(all, List.of(others.get(turn)));
+    }
+
+    private List<Node> among(ClusterMetadata view, Set<Integer> live) {
         var brokers = new ArrayList<Node>();
         for (int id : view.nodes().keySet()) {
             if (id == self.id()) {
