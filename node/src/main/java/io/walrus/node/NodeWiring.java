@@ -444,6 +444,7 @@ final class NodeWiring {
     private NodeReports.Server server() {
         return new NodeReports.Server(
                 WalrusVersion.current(),
+                metadata.holder().storeId(),
                 options.frameBytesMax(),
                 FrameParser.MARGIN_BYTES,
                 Arrays.stream(Verb.values()).map(Verb::name).toList());

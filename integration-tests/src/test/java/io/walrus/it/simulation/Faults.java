@@ -42,6 +42,7 @@ final class Faults {
                         this::isolate,
                         this::cutLink,
                         this::slowLinks,
+                        this::swapAddresses,
                         this::fillDisk,
                         this::setClock);
         harmless.stream().filter(fault -> time.chance(0.6)).forEach(choices::add);
@@ -157,6 +158,21 @@ final class Faults {
         time.note("FAULT: nothing gets from node %d to node %d".formatted(from, to));
         cluster.network.cut(from, to, true);
         later(10_000, () -> cluster.network.cut(from, to, false));
+    }
+
+    /** Two nodes swap addresses, and each other node keeps the old ones for a while. */
+    private void swapAddresses() {
+        Machine one = cluster.anyMachine();
+        Machine other = cluster.anyMachine();
+        time.note("FAULT: nodes %d and %d swap addresses".formatted(one.id, other.id));
+        cluster.machines.forEach(from -> misdirect(from.id, one, other));
+        cluster.machines.forEach(from -> misdirect(from.id, other, one));
+    }
+
+    private void misdirect(int from, Machine meant, Machine reached) {
+        cluster.network.misdirect(from, meant.id, reached.id);
+        meant.running().ifPresent(Node::resetConnections);
+        later(5_000, () -> cluster.network.misdirect(from, meant.id, 0));
     }
 
     private void slowLinks() {

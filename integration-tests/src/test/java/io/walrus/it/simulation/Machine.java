@@ -44,10 +44,6 @@ final class Machine {
         this.disk = new SimulatedDisk(time.random().nextLong());
     }
 
-    static String addressOf(int id) {
-        return "node:" + id;
-    }
-
     /**
      * The run that a new connection reaches. Without power a machine refuses nothing, and stays
      * silent.

@@ -24,10 +24,14 @@ final class Network {
     private final boolean[][] isCut;
     private final int[][] delayMillisMax;
 
+    /** For each machine, the machine that it reaches under a node's name; 0 for the right one. */
+    private final int[][] staleNames;
+
     Network(Timeline time, int nodes) {
         this.time = time;
         this.isCut = new boolean[nodes + 1][nodes + 1];
         this.delayMillisMax = new int[nodes + 1][nodes + 1];
+        this.staleNames = new int[nodes + 1][nodes + 1];
     }
 
     void cut(int from, int to, boolean cut) {
@@ -39,10 +43,21 @@ final class Network {
         delayMillisMax[from][to] = from == to ? 0 : millisMax;
     }
 
+    /** Makes the new connections from a machine to a node reach another one; 0 ends that. */
+    void misdirect(int from, int meant, int reached) {
+        staleNames[from][meant] = reached;
+    }
+
+    /** The machine that a new connection to a node reaches. */
+    int resolve(int from, int meant) {
+        return staleNames[from][meant] == 0 ? meant : staleNames[from][meant];
+    }
+
     void heal() {
         for (int from = 0; from < isCut.length; from++) {
             Arrays.fill(isCut[from], false);
             Arrays.fill(delayMillisMax[from], 0);
+            Arrays.fill(staleNames[from], 0);
         }
     }
 

@@ -216,6 +216,11 @@ final class Node {
                 });
     }
 
+    /** The keys of HELLO that other nodes check. */
+    JsonObject hello() {
+        return new JsonObject().put("node", id()).put("store", member.holder.storeId());
+    }
+
     private static boolean isInternalError(Command command, Reply reply) {
         if (command instanceof Command.Bulk && reply instanceof Reply.Entries all) {
             return all.entries().stream()

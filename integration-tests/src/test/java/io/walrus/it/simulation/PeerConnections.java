@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import com.alipay.sofa.jraft.rpc.Connection;
 import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.peer.Peer;
 import io.walrus.node.peer.PeerTransport;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -15,7 +16,7 @@ import java.util.function.Function;
 /** The connections from one node to the others: to each, one for requests and two for replicas. */
 final class PeerConnections implements PeerTransport {
 
-    private record Line(int node, String purpose) {}
+    private record Line(Peer peer, String purpose) {}
 
     private final Cluster cluster;
     private final NodeProcess process;
@@ -50,12 +51,13 @@ final class PeerConnections implements PeerTransport {
     }
 
     private Connection line(NodeMetadata node, String purpose) {
-        var line = new Line(node.id(), purpose);
+        var line = new Line(Peer.of(node), purpose);
         Socket known = open.get(line);
         if (known != null && !known.isClosed()) {
             return known::send;
         }
-        Optional<Node> server = cluster.machine(node.id()).listening();
+        Optional<Node> server =
+                cluster.machine(cluster.network.resolve(process.id, node.clientPort())).listening();
         if (server.isEmpty()) {
             return command -> Socket.refused(process::schedule);
         }
@@ -66,6 +68,7 @@ final class PeerConnections implements PeerTransport {
                         process::schedule,
                         server.get(),
                         Node.RPC_MILLIS);
+        socket.verify(line.peer());
         open.put(line, socket);
         return socket::send;
     }
@@ -76,8 +79,8 @@ final class PeerConnections implements PeerTransport {
     }
 
     @Override
-    public void keepOnly(Set<String> addresses) {
-        open.keySet().removeIf(line -> !addresses.contains(Machine.addressOf(line.node())));
+    public void keepOnly(Set<Peer> peers) {
+        open.keySet().removeIf(line -> !peers.contains(line.peer()));
     }
 
     @Override

@@ -2,12 +2,15 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,9 @@ final class Socket {
     private final Deque<Call> sent = new ArrayDeque<>();
     private final Deque<Call> received = new ArrayDeque<>();
     private boolean isClosed;
+
+    /** While true, requests wait in {@link #sent} and are not transmitted. */
+    private boolean isVerifying;
 
     Socket(Network network, int from, Sender sender, Node server, int timeoutMillis) {
         this.sender = sender;
@@ -79,13 +85,41 @@ final class Socket {
         return isClosed;
     }
 
+    /**
+     * Holds all requests until the server's HELLO has passed the check, as the Java client does.
+     */
+    void verify(ServerCheck check) {
+        isVerifying = true;
+        Runnable greet =
+                () -> {
+                    JsonObject hello = server.hello();
+                    replies.send(() -> sender.schedule(0, () -> verified(check.mismatch(hello))));
+                };
+        requests.send(() -> server.process().run(greet));
+    }
+
+    private void verified(Optional<String> mismatch) {
+        if (mismatch.isPresent()) {
+            close(WalrusClientException.Kind.CANNOT_CONNECT);
+        } else {
+            isVerifying = false;
+            sent.forEach(this::transmit);
+        }
+    }
+
+    private void transmit(Call call) {
+        requests.send(() -> server.process().run(() -> serve(call)));
+    }
+
     Future<Reply> send(Command command) {
         if (isClosed) {
             return refused(sender);
         }
         var call = new Call(command);
         sent.add(call);
-        requests.send(() -> server.process().run(() -> serve(call)));
+        if (!isVerifying) {
+            transmit(call);
+        }
         sender.schedule(
                 timeoutMillis + (long) command.waitMillis(),
                 () -> {
@@ -121,7 +155,13 @@ final class Socket {
         while (!sent.isEmpty()) {
             Call call = sent.remove();
             call.answer.fail(
-                    WalrusClientException.sent(why, call.command, why.name(), new IOException()));
+                    isVerifying
+                            ? WalrusClientException.notSent(
+                                    WalrusClientException.Kind.CANNOT_CONNECT,
+                                    why.name(),
+                                    new IOException())
+                            : WalrusClientException.sent(
+                                    why, call.command, why.name(), new IOException()));
         }
     }
 }

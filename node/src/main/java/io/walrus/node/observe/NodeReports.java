@@ -42,7 +42,11 @@ public final class NodeReports {
      * @param verbs those that are served
      */
     public record Server(
-            String version, int frameBytesMax, int frameMarginBytes, List<String> verbs) {}
+            String version,
+            String storeId,
+            int frameBytesMax,
+            int frameMarginBytes,
+            List<String> verbs) {}
 
     private final Server server;
     private final Supplier<ClusterMetadata> view;
@@ -267,12 +271,15 @@ public final class NodeReports {
         return text(names);
     }
 
-    /** What this server is. */
-    public String hello(boolean wantsToken) {
+    /** What this server is. Only other nodes are told the id of its store. */
+    public String hello(boolean wantsToken, boolean isPeer) {
         ObjectNode hello = JsonNodeFactory.instance.objectNode();
         hello.put("server", "walrus");
         hello.put("version", server.version());
         hello.put("node", raft.get().nodeId());
+        if (isPeer) {
+            hello.put("store", server.storeId());
+        }
         hello.put("frame_bytes_max", server.frameBytesMax());
         hello.put("frame_margin_bytes", server.frameMarginBytes());
         hello.put("auth", wantsToken);

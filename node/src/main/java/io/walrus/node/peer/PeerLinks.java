@@ -42,7 +42,7 @@ public final class PeerLinks {
     private final Scheduler scheduler;
     private final int requestTimeoutMillis;
     private final int recordBytesMax;
-    private final Map<String, CircuitBreaker> breakerByAddress = new ConcurrentHashMap<>();
+    private final Map<Peer, CircuitBreaker> breakers = new ConcurrentHashMap<>();
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
     private volatile List<Context> loops = List.of();
@@ -84,8 +84,7 @@ public final class PeerLinks {
      */
     public Future<Reply> askBriefly(NodeMetadata node, Command.OnTopic command) {
         CircuitBreaker breaker =
-                breakerByAddress.computeIfAbsent(
-                        PeerPool.addressOf(node), address -> new CircuitBreaker());
+                breakers.computeIfAbsent(Peer.of(node), peer -> new CircuitBreaker());
         if (!breaker.mayAsk()) {
             return Future.succeededFuture(silent(node));
         }
@@ -386,10 +385,9 @@ public final class PeerLinks {
      * again.
      */
     public void keepOnly(Collection<NodeMetadata> members) {
-        Set<String> addresses =
-                members.stream().map(PeerPool::addressOf).collect(Collectors.toSet());
-        pool.keepOnly(addresses);
-        breakerByAddress.keySet().retainAll(addresses);
+        Set<Peer> peers = members.stream().map(Peer::of).collect(Collectors.toSet());
+        pool.keepOnly(peers);
+        breakers.keySet().retainAll(peers);
     }
 
     /** Closes all connections, after what is under way. */

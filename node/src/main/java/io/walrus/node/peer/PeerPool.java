@@ -3,6 +3,7 @@ package io.walrus.node.peer;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetClientOptions;
 import io.walrus.client.Place;
@@ -25,6 +26,8 @@ import java.util.function.Function;
  */
 final class PeerPool implements PeerTransport {
 
+    private static final System.Logger LOG = System.getLogger(PeerPool.class.getName());
+
     static final int IN_FLIGHT_MAX = 20_000;
     private static final long PENDING_BYTES_MAX = 64L << 20;
 
@@ -39,15 +42,18 @@ final class PeerPool implements PeerTransport {
     private final Map<Line, WalrusClient> clients = new ConcurrentHashMap<>();
     private final Map<Destination, Busy> busy = new ConcurrentHashMap<>();
 
+    /** The peers whose address last led to another node, so that this is logged once. */
+    private final Set<Peer> mismatched = ConcurrentHashMap.newKeySet();
+
     /**
      * Which connection it is.
      *
      * @param loop the event loop whose callers use it; empty: callers on other threads
-     * @param index its number among those to that address
+     * @param index its number among those to that peer
      */
-    private record Line(String address, Optional<Thread> loop, int index) {}
+    private record Line(Peer peer, Optional<Thread> loop, int index) {}
 
-    private record Destination(String address, String topic) {}
+    private record Destination(Peer peer, String topic) {}
 
     /** The number of calls in flight, all of them on one connection. */
     private record Busy(WalrusClient client, int calls) {}
@@ -58,18 +64,14 @@ final class PeerPool implements PeerTransport {
         this.options = options;
     }
 
-    static String addressOf(NodeMetadata node) {
-        return node.clientHost() + ":" + node.clientPort();
-    }
-
     @Override
     public Connection forRequests(NodeMetadata node, String topic) {
-        return client(addressOf(node), topic)::send;
+        return client(Peer.of(node), topic)::send;
     }
 
     @Override
     public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
-        WalrusClient client = client(addressOf(node), wait.topic());
+        WalrusClient client = client(Peer.of(node), wait.topic());
         return wait.isAtSharedCursor()
                 ? client.waitForShared(wait.topic(), wait.timeoutMillis())
                 : client.waitFor(
@@ -84,13 +86,13 @@ final class PeerPool implements PeerTransport {
         int line = Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
         int index = isUrgent ? URGENT_LINES + line : SLOW_LINES + line;
         return clients.computeIfAbsent(
-                        new Line(addressOf(node), Optional.empty(), index), this::connect)
+                        new Line(Peer.of(node), Optional.empty(), index), this::connect)
                 ::send;
     }
 
-    private WalrusClient client(String address, String topic) {
+    private WalrusClient client(Peer peer, String topic) {
         int index = Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
-        return clients.computeIfAbsent(new Line(address, currentLoop(), index), this::connect);
+        return clients.computeIfAbsent(new Line(peer, currentLoop(), index), this::connect);
     }
 
     /**
@@ -100,13 +102,13 @@ final class PeerPool implements PeerTransport {
     @Override
     public <T> Future<T> inOrder(
             NodeMetadata node, String topic, Function<Connection, Future<T>> call) {
-        var there = new Destination(addressOf(node), topic);
+        var there = new Destination(Peer.of(node), topic);
         Busy taken =
                 busy.compute(
                         there,
                         (name, before) ->
                                 before == null
-                                        ? new Busy(client(there.address(), topic), 1)
+                                        ? new Busy(client(there.peer(), topic), 1)
                                         : new Busy(before.client(), before.calls() + 1));
         return call.apply(taken.client()::send).onComplete(ended -> ended(there));
     }
@@ -131,7 +133,8 @@ final class PeerPool implements PeerTransport {
         return WalrusClient.create(
                 vertx,
                 new WalrusClientOptions()
-                        .setAddresses(List.of(line.address()))
+                        .setAddresses(List.of(line.peer().address()))
+                        .setServerCheck(hello -> verify(line.peer(), hello))
                         .setNetClientOptions(netOptions())
                         .setToken(options.token())
                         .setConnectRoundsMax(1)
@@ -142,6 +145,20 @@ final class PeerPool implements PeerTransport {
                         .setPendingMax(IN_FLIGHT_MAX)
                         .setPendingBytesMax(PENDING_BYTES_MAX)
                         .setFrameBytesMax(PeerOptions.frameBytesMax(options.frameBytesMax())));
+    }
+
+    private Optional<String> verify(Peer peer, JsonObject hello) {
+        Optional<String> mismatch = peer.mismatch(hello);
+        if (mismatch.isEmpty()) {
+            mismatched.remove(peer);
+        } else if (mismatched.add(peer)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Closed the connection to {0}: {1}. If this persists, check DNS and --client-advertise",
+                    peer.address(),
+                    mismatch.get());
+        }
+        return mismatch;
     }
 
     private NetClientOptions netOptions() {
@@ -163,10 +180,11 @@ final class PeerPool implements PeerTransport {
     }
 
     @Override
-    public void keepOnly(Set<String> addresses) {
+    public void keepOnly(Set<Peer> peers) {
+        mismatched.retainAll(peers);
         clients.forEach(
                 (line, client) -> {
-                    if (!addresses.contains(line.address()) && clients.remove(line, client)) {
+                    if (!peers.contains(line.peer()) && clients.remove(line, client)) {
                         client.close();
                     }
                 });

@@ -9,7 +9,8 @@ import java.util.function.Function;
 
 /**
  * Carries requests to other nodes. Each future completes within the request time-out, and fails if
- * no reply came. Thread-safe.
+ * no reply came. A connection carries requests only after it has passed {@link Peer#mismatch}.
+ * Thread-safe.
  */
 public interface PeerTransport {
 
@@ -38,8 +39,8 @@ public interface PeerTransport {
     /** Later calls use new connections; open ones finish their requests in flight. */
     void reconnect();
 
-    /** Closes the connections to all other addresses, after their requests in flight. */
-    void keepOnly(Set<String> addresses);
+    /** Closes the connections to all other peers, after their requests in flight. */
+    void keepOnly(Set<Peer> peers);
 
     /** Closes all connections, after their requests in flight. */
     Future<Void> close();

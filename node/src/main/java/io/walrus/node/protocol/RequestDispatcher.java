@@ -272,9 +272,7 @@ final class RequestDispatcher {
                 Predicate<String> visible = gate.visible();
                 report(() -> reports.topics(visible), answer);
             }
-            case HELLO ->
-                    answer.accept(
-                            new Reply.Json(reports.hello(services.access().get().wantsToken())));
+            case HELLO -> answer.accept(hello());
             case DRAIN ->
                     services.membership().drain().onComplete(done -> answer.accept(done.result()));
             case UNDRAIN ->
@@ -298,6 +296,10 @@ final class RequestDispatcher {
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
             default -> route((Command.OnTopic) command, answer);
         }
+    }
+
+    private Reply hello() {
+        return new Reply.Json(reports.hello(services.access().get().wantsToken(), isPeer));
     }
 
     private void report(Supplier<String> json, Consumer<Reply> answer) {

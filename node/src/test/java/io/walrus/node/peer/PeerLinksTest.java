@@ -2,6 +2,7 @@ package io.walrus.node.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -31,14 +32,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What one node sends another, seen by a server that answers as the test says. */
 class PeerLinksTest {
 
     private static final SegmentId SEGMENT = new SegmentId("events", 7);
-
-    /** The answer to who introduces itself. */
-    private static final int OK_BYTES = 6;
 
     private final Vertx vertx = Vertx.vertx();
     private final List<Request> seen = new CopyOnWriteArrayList<>();
@@ -63,6 +63,9 @@ class PeerLinksTest {
                     new SystemScheduler("test-timer"));
 
     private final List<Runnable> heldBack = new CopyOnWriteArrayList<>();
+    private final List<NetSocket> greeted = new CopyOnWriteArrayList<>();
+    private volatile Reply auth = Reply.ok();
+    private volatile String hello = "{\"node\":2,\"store\":\"store\"}";
     private volatile boolean holdsBack;
     private volatile Function<Request, Reply> answer = request -> new Reply.Place(7, 0);
 
@@ -174,11 +177,9 @@ class PeerLinksTest {
         NodeMetadata peer = peer();
         holdsBack = true;
         List<Future<ForwardedAppend>> taken = new ArrayList<>();
-        // One less while the introduction has no answer yet.
-        while (taken.size() < PeerPool.IN_FLIGHT_MAX - 1) {
+        while (taken.size() < PeerPool.IN_FLIGHT_MAX) {
             taken.add(links.append(peer, SEGMENT, bytes("a"), false));
         }
-        links.append(peer, SEGMENT, bytes("a"), false);
         Future<ForwardedAppend> refused = links.append(peer, SEGMENT, bytes("b"), false);
         assertThat(refused.succeeded()).isTrue();
         assertThat(refused.result().remaining()).isEqualTo(1);
@@ -226,6 +227,75 @@ class PeerLinksTest {
         org.awaitility.Awaitility.await().until(() -> seen.size() == 3);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {"node":3,"store":"other"} | expected node 2, found node 3
+                    {"node":3}                 | expected node 2, found node 3
+                    {"node":2,"store":"other"} | expected store store of node 2, found store other
+                    {"node":"two"}             | cannot verify the server
+                    """)
+    void anotherMemberAtTheAddressGetsNoRequest(String reported, String why) throws Exception {
+        hello = reported;
+        assertNotSent(peer(), why);
+    }
+
+    @Test
+    void nodeOfAnotherClusterGetsNoRequest() throws Exception {
+        auth = new Reply.Err(ErrorCode.UNAUTHORIZED, "the token is not recognized");
+        assertNotSent(peer(), "refused AUTH");
+    }
+
+    @Test
+    void earlierReleaseIsVerifiedByItsNodeAlone() throws Exception {
+        hello = "{\"node\":2}";
+        assertThat(await(links.append(peer(), SEGMENT, bytes("a"), false)).remaining()).isZero();
+    }
+
+    @Test
+    void everyReconnectIsVerified() throws Exception {
+        NodeMetadata peer = peer();
+        var fence = new Command.Fence("events", 7, 1);
+        answer = request -> new Reply.Json("{}");
+        await(links.askReplica(peer, fence));
+        String right = hello;
+        hello = "{\"node\":3}";
+        await(ways.get(0).close());
+
+        org.awaitility.Awaitility.await()
+                .untilAsserted(
+                        () ->
+                                assertThatThrownBy(() -> await(links.askReplica(peer, fence)))
+                                        .hasMessageContaining("found node 3"));
+        assertThat(seen).hasSize(1);
+
+        hello = right;
+        assertThat(await(links.askReplica(peer, fence))).isEqualTo(new Reply.Json("{}"));
+    }
+
+    @Test
+    void nodeThatTakesOverAnAddressDoesNotInheritItsConnection() throws Exception {
+        NodeMetadata peer = peer();
+        await(links.append(peer, SEGMENT, bytes("a"), false));
+        seen.clear();
+
+        assertNotSent(
+                new NodeMetadata(3, "127.0.0.1:2", "127.0.0.1", peer.clientPort(), "third", 1),
+                "expected node 3, found node 2");
+    }
+
+    private void assertNotSent(NodeMetadata peer, String why) throws Exception {
+        ForwardedAppend refused = await(links.append(peer, SEGMENT, bytes("a"), false));
+
+        assertThat(refused.remaining()).isEqualTo(1);
+        assertThat(refused.why()).contains(why);
+        org.awaitility.Awaitility.await()
+                .until(() -> !greeted.isEmpty() && gone.contains(greeted.get(greeted.size() - 1)));
+        assertThat(seen).isEmpty();
+    }
+
     /** Contexts of two event loops. */
     private List<Context> twoLoops() throws Exception {
         List<Context> loops = new CopyOnWriteArrayList<>();
@@ -263,20 +333,21 @@ class PeerLinksTest {
                                     socket.handler(
                                             bytes -> {
                                                 Buffer replies = Buffer.buffer();
+                                                int seenBefore = seen.size();
                                                 for (Request request : parser.parse(bytes)) {
                                                     ReplyWriter.append(
                                                             replies, reply(request, socket));
                                                 }
-                                                write(socket, replies);
+                                                write(socket, replies, seen.size() > seenBefore);
                                             });
                                 });
         await(server.listen(0, "127.0.0.1"));
         return new NodeMetadata(2, "127.0.0.1:1", "127.0.0.1", server.actualPort(), "store", 1);
     }
 
-    private void write(NetSocket socket, Buffer replies) {
+    private void write(NetSocket socket, Buffer replies, boolean mayWait) {
         synchronized (heldBack) {
-            if (holdsBack && replies.length() > OK_BYTES) {
+            if (holdsBack && mayWait) {
                 heldBack.add(() -> socket.write(replies));
             } else {
                 socket.write(replies);
@@ -293,7 +364,11 @@ class PeerLinksTest {
 
     private Reply reply(Request request, NetSocket socket) {
         if (request instanceof Command.Auth) {
-            return Reply.ok();
+            return auth;
+        }
+        if (request instanceof Command.Hello) {
+            greeted.add(socket);
+            return new Reply.Json(hello);
         }
         ways.add(socket);
         seen.add(request);

@@ -63,6 +63,9 @@ class LeaderWatchesTest {
     }
 
     private Reply replyTo(Request request) {
+        if (request instanceof Command.Hello) {
+            return new Reply.Json("{\"node\":2}");
+        }
         if (request instanceof Command.Metrics) {
             return new Reply.Json("{}");
         }

@@ -90,6 +90,9 @@ class PipelinedGetTest {
 
     private Reply replyTo(Request sent) {
         Request request = ((Command) sent).unpinned();
+        if (request instanceof Command.Hello) {
+            return new Reply.Json("{\"node\":2}");
+        }
         if (request instanceof Command.Metrics) {
             return new Reply.Json("{}");
         }
