@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster …}: how the cluster stands. */
 @CommandLine.Command(
         name = "cluster",
-        description = "Inspect the cluster, and set its default replication and retention.",
+        description = "Inspect the cluster, set its defaults, and give up lost data.",
         mixinStandardHelpOptions = true,
         subcommands = {
             ClusterInfoCommand.class,
@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
             ClusterNodesCommand.class,
             ClusterLeasesCommand.class,
             ClusterReplicasCommand.class,
-            ClusterRetentionCommand.class
+            ClusterRetentionCommand.class,
+            ClusterAcceptLossCommand.class
         })
 final class ClusterCommand implements Runnable {
 

@@ -39,7 +39,7 @@ final class NodeRemoveCommand implements Runnable {
             // Without --force, the cluster refuses a removal that could lose entries.
             root.note(
                     "Any entries that only this node held can no longer be read."
-                            + " Run 'walrus cluster health' to check for missing segments.");
+                            + " Run 'walrus cluster accept-loss' to list them and move all readers past them.");
         }
     }
 }

@@ -4,16 +4,10 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 
 /** The steps that the commands which change a retention rule have in common. */
 final class RetentionChange {
-
-    private static final int ANSWER_CHARS_MAX = 100;
 
     private final WalrusCommand root;
     private final ServerConnection connection;
@@ -85,30 +79,8 @@ final class RetentionChange {
      * On a terminal without {@code --yes}, shows a consequence and fails unless the user agrees.
      */
     void confirm(String consequence) {
-        if (!keep.asks(root)) {
-            return;
-        }
-        CliStreams streams = root.streams();
-        streams.err().print(consequence + System.lineSeparator() + "Continue? [y/N] ");
-        streams.err().flush();
-        if (!Set.of("y", "yes").contains(readLine(streams.in()).strip().toLowerCase(Locale.ROOT))) {
+        if (keep.asks(root) && !Confirmation.isGiven(root.streams(), consequence)) {
             throw new CliFailure(ExitCode.REFUSED, "the retention rule was not changed");
         }
-    }
-
-    /** Unbuffered, so that the answer to a later question stays in the stream. */
-    private static String readLine(InputStream in) {
-        var line = new StringBuilder();
-        try {
-            int next;
-            while (line.length() < ANSWER_CHARS_MAX && (next = in.read()) >= 0 && next != '\n') {
-                line.append((char) next);
-            }
-        } catch (IOException failed) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "cannot read the answer (" + failed.getMessage() + "); use --yes to confirm");
-        }
-        return line.toString();
     }
 }

@@ -87,13 +87,15 @@ final class StateTable {
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         JsonObject states = state.getJsonObject("segment_states", new JsonObject());
         JsonArray missing = state.getJsonArray("missing_segments", new JsonArray());
+        JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
 
         for (int segment : numbers(leaders, counts, state)) {
             String key = Integer.toString(segment);
             String known = counts.containsKey(key) ? "sealed" : "open";
             List<Object> row = new ArrayList<>(firstCells);
             row.add(segment);
-            row.add(missing.contains(segment) ? "missing" : states.getString(key, known));
+            String lost = givenUp.contains(segment) ? "given-up" : "missing";
+            row.add(missing.contains(segment) ? lost : states.getString(key, known));
             row.add(leaders.getValue(key));
             row.add(entries(state, counts, segment));
             addReplicas(row, state, key);

@@ -31,6 +31,16 @@ final class Arguments {
     /** The name of a topic or cursor. */
     String name() {
         next();
+        return checkedName();
+    }
+
+    /** Reads the name of a topic, or the word for all topics. */
+    String topicOrAll() {
+        next();
+        return words.is(LossCommand.ALL) ? LossCommand.ALL : checkedName();
+    }
+
+    private String checkedName() {
         String name = words.name(names);
         boolean isTopic = taken == 1 || !isCursorOrGroup(argument());
         if (isTopic ? name == null : !TopicName.isLegalCursor(name)) {

@@ -58,7 +58,7 @@ public sealed interface Command extends Request {
     /** A command about records, topic offsets or partitions. See {@link RecordCommand}. */
     non-sealed interface OnRecords extends OnTopic {}
 
-    /** A command for backups and restores. See {@link BackupCommand}. */
+    /** A command for backups and recovery. See {@link BackupCommand} and {@link LossCommand}. */
     non-sealed interface OfBackups extends Command {}
 
     /** A command with a prefix. See {@link PinnedCommand}. */

@@ -433,7 +433,9 @@ public enum Verb {
     SNAPSHOT(BackupVerbs.SNAPSHOT),
     DUMP(BackupVerbs.DUMP),
     RESTORE(BackupVerbs.RESTORE),
-    LOAD(BackupVerbs.LOAD);
+    LOAD(BackupVerbs.LOAD),
+    MISSING(LossVerbs.MISSING),
+    GIVEUP(LossVerbs.GIVEUP);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -211,6 +211,8 @@ class RoundTripTest {
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
                 topic.map(RecordCommand.Commits::new),
                 offset.map(BackupCommand.Catalog::new),
+                topic.map(LossCommand.Missing::new),
+                small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
                 topic.map(text -> new BackupCommand.Restore(Buffer.buffer(text))),

@@ -14,6 +14,7 @@ import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.protocol.MembershipChanges;
 import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.Losses;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -186,9 +187,17 @@ final class RaftMembershipChanges implements MembershipChanges {
                             if (drained instanceof Reply.Err) {
                                 return undrainThen(drained);
                             }
-                            return (force || !isCopied ? done(Reply.ok()) : copyToOthers())
-                                    .compose(copied -> leaveUnless(copied, force));
+                            return ours(losses().beforeRemoval(nodeId, force))
+                                    .compose(prepared -> settleData(force, isCopied))
+                                    .compose(settled -> leaveUnless(settled, force));
                         });
+    }
+
+    private Future<Reply> settleData(boolean force, boolean isCopied) {
+        if (force) {
+            return giveUpThoseOf(nodeId, "node " + nodeId + " is drained and has not left");
+        }
+        return isCopied ? copyToOthers() : done(Reply.ok());
     }
 
     private Future<Reply> leaveUnless(Reply copied, boolean force) {
@@ -232,9 +241,34 @@ final class RaftMembershipChanges implements MembershipChanges {
         if (metadata.liveNodes().contains(node)) {
             return done(isAlive(node));
         }
-        return untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX)
+        return ours(losses().beforeRemoval(node, force))
+                .compose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
                 .compose(outcome -> ours(metadata.catchUp()).map(seen -> outcome))
-                .map(outcome -> removedOr(node, outcome));
+                .map(outcome -> removedOr(node, outcome))
+                .compose(
+                        reply ->
+                                force && reply instanceof Reply.Ok
+                                        ? giveUpThoseOf(node, "node " + node + " was removed")
+                                        : done(reply));
+    }
+
+    /**
+     * @param state what the operator needs to know if the loss cannot be recorded
+     */
+    private Future<Reply> giveUpThoseOf(int node, String state) {
+        return ours(losses().giveUpThoseOf(node))
+                .map(
+                        reply ->
+                                reply instanceof Reply.Err err
+                                        ? new Reply.Err(
+                                                ErrorCode.UNKNOWN,
+                                                "%s, but its missing segments may not have been given up: %s"
+                                                        .formatted(state, err.message()))
+                                        : reply);
+    }
+
+    private Losses losses() {
+        return plane.router().losses();
     }
 
     private CompletionStage<Outcome> removeOnce(int node, boolean force) {

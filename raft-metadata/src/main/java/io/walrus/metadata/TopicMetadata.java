@@ -385,8 +385,12 @@ public record TopicMetadata(
         return missed;
     }
 
-    /** Returns the number of retained but given-up entries that a reader passes on its way. */
-    public long givenUpBetween(CursorPosition from, CursorPosition to) {
+    /** Returns the number of removed, trimmed or given-up entries between two positions. */
+    public long missedBetween(CursorPosition from, CursorPosition to) {
+        return missedFrom(from) - missedFrom(to) + givenUpBetween(from, to);
+    }
+
+    private long givenUpBetween(CursorPosition from, CursorPosition to) {
         CursorPosition start = from.compareTo(beginning()) < 0 ? beginning() : from;
         long entries = 0;
         for (int number = start.segment(); number < to.segment(); number++) {

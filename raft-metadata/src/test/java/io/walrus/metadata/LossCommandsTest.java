@@ -48,7 +48,7 @@ final class LossCommandsTest {
         assertThat(first().isLost(state)).isTrue();
         assertThat(first().loss()).isEqualTo(Loss.SKIPPED);
         assertThat(topic().lastSegment().baseOffset()).hasValue(7);
-        assertThat(topic().givenUpBetween(new CursorPosition(1, 2), new CursorPosition(2, 0)))
+        assertThat(topic().missedBetween(new CursorPosition(1, 2), new CursorPosition(2, 0)))
                 .isEqualTo(5);
     }
 

@@ -60,7 +60,7 @@ final class ModuleMap {
             node.tls                : text
             node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
-            node.append             : node.task node.storage node.peer metadata metadata.lease protocol node.segment
+            node.append             : node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
             node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol

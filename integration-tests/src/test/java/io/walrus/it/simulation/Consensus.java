@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.NodeMetadata;
@@ -51,6 +52,7 @@ final class Consensus {
     private Consumer<MetadataCommand> whenApplied = command -> {};
     private @Nullable Term term;
     private long electionMillis;
+    private int levelMax = FeatureLevel.NEWEST;
 
     Consensus(Timeline time, Network network, int replicas) {
         this.time = time;
@@ -70,6 +72,21 @@ final class Consensus {
         ClusterMetadata next = state().apply(new MetadataCommand.UseFeatureLevel(level)).next();
         log.put(next.version(), ViewChange.whole(next));
         time.note("the cluster moves to feature level " + level);
+    }
+
+    /** Refuses commands above a level, as the leader does while a member runs an older release. */
+    void limitFeatureLevel(int level) {
+        levelMax = level;
+    }
+
+    /** Continues from the state that {@code node recover} has written. No node may be running. */
+    void recover(ClusterMetadata recovered) {
+        var barrier = new MetadataCommand.Barrier();
+        ClusterMetadata next = recovered.apply(barrier).next();
+        log.put(next.version(), ViewChange.whole(next));
+        uncommitted.clear();
+        term = null;
+        whenApplied.accept(barrier);
     }
 
     /** The newest committed state. */
@@ -171,6 +188,12 @@ final class Consensus {
         Optional<Term> now = termOf(leader);
         if (now.isEmpty()) {
             answer.accept(new Outcome.Refused(RefusalCode.NO_LEADER, "the leader", "a follower"));
+            return;
+        }
+        if (proposal.command().featureLevel() > levelMax) {
+            answer.accept(
+                    new Outcome.Refused(
+                            RefusalCode.NODE_TOO_OLD, "a newer release", "an older node"));
             return;
         }
         Takeovers takeovers = now.get().takeovers();

@@ -110,7 +110,10 @@ final class Convergence {
                         .isTopicEnd(StoredSegment.of(topic, segment.number()), segment.epoch())) {
             return Optional.of("is not writable");
         }
-        return segment.isSealedEmpty() || segment.holders(state).size() >= Setup.REPLICAS
+        return segment.isSealedEmpty()
+                        || segment.isGivenUp()
+                        || segment.holders(state).size()
+                                >= (topic.replicas() > 0 ? topic.replicas() : Setup.REPLICAS)
                 ? Optional.empty()
                 : Optional.of("lacks replicas");
     }

@@ -33,6 +33,7 @@ final class Machine {
     private Optional<Identity> identity = Optional.empty();
     private int stores;
     private long clockErrorMillis;
+    private boolean hadWrongClock;
     private boolean isDark;
     private long capacityBytes = CAPACITY_BYTES;
     private @Nullable Node node;
@@ -82,6 +83,11 @@ final class Machine {
 
     void setClockError(long millis) {
         clockErrorMillis = millis;
+        hadWrongClock = true;
+    }
+
+    boolean hadWrongClock() {
+        return hadWrongClock;
     }
 
     /** Does nothing if the node is running. */
@@ -261,6 +267,14 @@ final class Machine {
     void loseLog() {
         disk = new SimulatedDisk(time.random().nextLong());
         logStamp = Optional.empty();
+    }
+
+    /** Lets a removed node join again as the same store. */
+    void forgetMembership() {
+        logStamp = Optional.empty();
+        identity =
+                identity.map(
+                        known -> new Identity(known.storeId(), known.boots(), Optional.empty()));
     }
 
     void loseMetadata() {

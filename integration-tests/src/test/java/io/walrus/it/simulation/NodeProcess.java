@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  */
 final class NodeProcess implements Scheduler {
 
-    private static final long START_MILLIS = 1_800_000_000_000L;
+    static final long START_MILLIS = 1_800_000_000_000L;
     private static final long HANDOFF_NANOS = 30_000;
 
     final int id;

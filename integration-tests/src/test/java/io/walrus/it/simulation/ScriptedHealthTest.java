@@ -212,7 +212,7 @@ final class ScriptedHealthTest {
                             propose(
                                     script,
                                     new GiveUpSegment(
-                                            new SegmentId(TOPIC, segment.number()), id, false));
+                                            new SegmentId(TOPIC, segment.number()), id, true));
                         }
                     }
                 });

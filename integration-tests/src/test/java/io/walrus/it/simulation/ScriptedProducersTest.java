@@ -211,9 +211,7 @@ final class ScriptedProducersTest {
                     roll(script);
                     send(script, records(7, 1, 2));
                     Machine only = script.replicas().get(0);
-                    only.kill();
-                    time.runFor(4_000);
-                    script.expel(only);
+                    new LossFaults(script.clients).removeByForce(only);
                     time.runFor(1_000);
 
                     assertThat(send(script, records(7, 0, 1))).isEqualTo(place(1, 0));

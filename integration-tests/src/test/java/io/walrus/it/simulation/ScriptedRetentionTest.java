@@ -181,7 +181,7 @@ final class ScriptedRetentionTest {
     }
 
     @Test
-    void lostOpenSegmentIsRemovedInItsTurn() {
+    void missingOpenSegmentIsRemovedOnlyAfterItIsGivenUp() {
         Script.run(
                 time,
                 3,
@@ -201,6 +201,12 @@ final class ScriptedRetentionTest {
                     script.append(List.of("a", "b"));
                     time.runFor(3_000);
 
+                    assertThat(topic(script).isRemoved(2)).isFalse();
+
+                    new LossFaults(script.clients).acceptLoss(TOPIC);
+                    time.runFor(3_000);
+
+                    assertThat(topic(script).isRemoved(2)).isTrue();
                     assertThat(script.read(only)).containsExactly("a", "b");
                     assertThat(script.clients.insist(new Command.Get(TOPIC)))
                             .isEqualTo(new Reply.OkPayload(Buffer.buffer("a")));

@@ -2,6 +2,7 @@ package io.walrus.node.protocol;
 
 import io.walrus.node.routing.Router;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.List;
@@ -31,6 +32,8 @@ public final class SessionlessRequests {
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk, (one, reply) -> router.ask(one, isPeer, () -> true, reply), answer);
+        } else if (command instanceof LossCommand loss) {
+            router.losses().answer(loss, answer);
         } else if (command instanceof Command.Register register) {
             router.register(register.topic(), answer);
         } else {

@@ -1,6 +1,7 @@
 package io.walrus.node.append;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
@@ -40,6 +41,7 @@ public final class AppendRouter {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final PeerLinks peers;
+    private final LongSupplier clockNanos;
     private final RecordsLevel level;
     private final ProducerHandovers handovers;
     private final AppendQueues fromClients;
@@ -61,6 +63,7 @@ public final class AppendRouter {
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
+        this.clockNanos = clockNanos;
         this.level = new RecordsLevel(metadata, clockNanos, this::flush);
         this.handovers =
                 new ProducerHandovers(
@@ -175,6 +178,7 @@ public final class AppendRouter {
     /** The route of one topic, by the metadata that this node sees now. */
     private final class TopicRouting implements AppendQueue.Routing {
         private final String topic;
+        private final OffsetsGate offsets = new OffsetsGate(clockNanos);
 
         TopicRouting(String topic) {
             this.topic = topic;
@@ -214,6 +218,13 @@ public final class AppendRouter {
         @Override
         public Admission admit(AppendRequest request, Route route) {
             Admission admission = request.isRecords() ? admitRecords(request) : Admission.GRANTED;
+            if (admission instanceof Admission.Granted && request.needsOffset()) {
+                ClusterMetadata view = metadata.view();
+                admission =
+                        view.topic(topic)
+                                .map(known -> offsets.admit(view, known))
+                                .orElse(admission);
+            }
             return admission instanceof Admission.Granted
                             && !request.first().isNone()
                             && route instanceof Route.Local local

@@ -1,6 +1,7 @@
 package io.walrus.node.append;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -104,7 +105,7 @@ final class ProducerHandover {
         return needsAll && !ready.earlier().unread().isEmpty()
                 ? Admission.refused(
                         ErrorCode.NO_LEADER,
-                        "segment %d of %s may already have these records, and cannot be read at the moment; nothing was stored, try again when its nodes are up"
+                        "segment %d of %s may already have these records, and cannot be read at the moment; nothing was stored, try again when its nodes are up or the segment has been given up"
                                 .formatted(ready.earlier().unread().get(0), segment.topic().name()))
                 : ready;
     }
@@ -187,11 +188,11 @@ final class ProducerHandover {
     private CompletionStage<Void> read(StoredSegment earlier) {
         ClusterMetadata view = metadata.view();
         Optional<SegmentMetadata> known = earlier.knownIn(view);
-        if (known.isEmpty() || isGone(known.get(), view)) {
+        if (known.isEmpty() || known.get().isGivenUp()) {
             history = history.withLost(earlier.number());
             return DONE;
         }
-        if (known.get().state() != SegmentState.SEALED) {
+        if (known.get().state() != SegmentState.SEALED || known.get().isMissing(view)) {
             return DONE;
         }
         CompletionStage<ProducerHistory> found =
@@ -199,8 +200,12 @@ final class ProducerHandover {
                         ? CompletableFuture.completedStage(ProducerHistory.NONE)
                         : node.producersOf(earlier, known.get());
         return found.thenAccept(
-                        producers ->
-                                history = history.with(earlier.number(), producers, seenMillis()))
+                        producers -> {
+                            history = history.with(earlier.number(), producers, seenMillis());
+                            if (known.get().loss() == Loss.TAIL) {
+                                history = history.withLost(earlier.number());
+                            }
+                        })
                 .exceptionally(
                         failure -> {
                             if (usesCheckpoints) {
@@ -214,11 +219,6 @@ final class ProducerHandover {
         return node.clock().isConfirmed() ? node.clock().latestMillis() : ProducerHistory.UNDATED;
     }
 
-    /** A lost segment of which a replica remains may still be sealed by the operator. */
-    private static boolean isGone(SegmentMetadata known, ClusterMetadata view) {
-        return !known.isSealedEmpty() && known.holders(view).isEmpty();
-    }
-
     /**
      * A replicated segment is recovered within moments, while one with a single replica has to wait
      * for its node. Members of earlier releases never report the producers of a sealed segment.
@@ -229,7 +229,7 @@ final class ProducerHandover {
                 && segment.topic()
                         .segment(number)
                         .knownIn(metadata.view())
-                        .filter(SegmentMetadata::isReplicated)
+                        .filter(known -> known.isReplicated() && !known.isMissing(metadata.view()))
                         .filter(known -> usesCheckpoints || known.state() != SegmentState.SEALED)
                         .isPresent();
     }

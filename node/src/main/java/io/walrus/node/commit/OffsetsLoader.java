@@ -2,10 +2,12 @@ package io.walrus.node.commit;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.group.EntrySource;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -15,7 +17,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Reads the state of a partition of the offsets topic from the newest sealed segment whose snapshot
- * is complete. It skips a segment only after reading all of it, since older state would be stale.
+ * is complete. It skips a segment only after reading all of it, or if an operator has given it up,
+ * since older state is stale.
  */
 final class OffsetsLoader {
 
@@ -44,14 +47,17 @@ final class OffsetsLoader {
 
     private CompletionStage<Loaded> loadBefore(int end) {
         int number = end - 1;
-        while (own.segment(number).filter(SegmentMetadata::isSealedEmpty).isPresent()) {
+        while (own.segment(number)
+                .filter(one -> one.isSealedEmpty() || one.isGivenUp())
+                .isPresent()) {
             number--;
         }
         Optional<SegmentMetadata> segment = own.segment(number);
         if (segment.isPresent()) {
             return loadFrom(segment.get());
         }
-        return own.firstSegment().baseOffset().orElse(-1) == 0
+        boolean hasAcceptedLoss = own.segments().stream().anyMatch(one -> one.loss() != Loss.NONE);
+        return hasAcceptedLoss || own.firstSegment().baseOffset().orElse(-1) == 0
                 ? CompletableFuture.completedStage(
                         new Loaded(new OffsetsState(), own.firstSegment().number()))
                 : lost("its remaining segments hold no complete snapshot");
@@ -59,10 +65,13 @@ final class OffsetsLoader {
 
     private CompletionStage<Loaded> loadFrom(SegmentMetadata segment) {
         int number = segment.number();
-        if (segment.isLost(view)) {
+        if (segment.isMissing(view)) {
             return lost(
-                    "segment %d was held by nodes %s, which left the cluster or lost their data"
-                            .formatted(number, segment.replicas()));
+                    "segment %d was held by nodes %s, which left the cluster or lost their data. Bring that data back, or give it up with %s"
+                            .formatted(
+                                    number,
+                                    segment.replicas(),
+                                    SegmentReader.acceptLoss(own.name())));
         }
         if (segment.state() != SegmentState.SEALED) {
             return retry("segment %d is not sealed yet".formatted(number));

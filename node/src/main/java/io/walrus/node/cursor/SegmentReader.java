@@ -3,12 +3,15 @@ package io.walrus.node.cursor;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicName;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
@@ -140,7 +143,7 @@ public final class SegmentReader {
         OptionalLong base =
                 held.topic()
                         .knownIn(view)
-                        .map(topic -> TopicOffsets.baseOf(view, topic, held.number()))
+                        .map(topic -> TopicOffsets.baseOf(topic, held.number()))
                         .orElse(OptionalLong.empty());
         return store.readRecords(held, base, offset, entriesMax, bytesMax);
     }
@@ -393,13 +396,35 @@ public final class SegmentReader {
                                 topic.beginning()));
     }
 
+    /** The error for a segment that is missing or was given up, with the way to continue. */
     public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {
+        String name = "segment %d of %s".formatted(segment.number(), segment.topic());
+        String command = acceptLoss(segment.topic());
+        if (known.isGivenUp()) {
+            return new Reply.Err(
+                    ErrorCode.GONE,
+                    name
+                            + " was lost with its nodes, and an operator has given it up"
+                            + (known.loss() == Loss.SKIPPED
+                                    ? ""
+                                    : ". To move all readers past it, run " + command));
+        }
+        String where =
+                known.isReplicated()
+                        ? "was held by nodes %s, which have since lost their data directories or left the cluster"
+                                .formatted(known.replicas())
+                        : "was held only by node %d, which has since lost its data directory or left the cluster"
+                                .formatted(known.leaderNode());
         return new Reply.Err(
                 ErrorCode.GONE,
-                known.isReplicated()
-                        ? "segment %d of %s was held by nodes %s, which have since lost their data directories or left the cluster"
-                                .formatted(segment.number(), segment.topic(), known.replicas())
-                        : "segment %d of %s was held only by node %d, which has since lost its data directory or left the cluster"
-                                .formatted(segment.number(), segment.topic(), known.leaderNode()));
+                "%s %s. Bring that data back, or give it up with %s"
+                        .formatted(name, where, command));
+    }
+
+    /** The command that gives up the missing segments of a partition, in quotes. */
+    public static String acceptLoss(String partition) {
+        return partition.startsWith(GroupTopic.PREFIX)
+                ? "'walrus cluster accept-loss'"
+                : "'walrus cluster accept-loss %s'".formatted(TopicName.topicOf(partition));
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.cursor;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -155,7 +156,7 @@ public final class TopicEntries implements SharedCursor.Source {
 
     @Override
     public long removedBetween(CursorPosition from, CursorPosition next) {
-        return view.get().map(known -> known.missedFrom(from) - known.missedFrom(next)).orElse(0L);
+        return view.get().map(known -> known.missedBetween(from, next)).orElse(0L);
     }
 
     /** Reads independently of the cursor, on any node. */
@@ -167,11 +168,13 @@ public final class TopicEntries implements SharedCursor.Source {
                 .thenApply(entries -> new SharedCursor.ReadResult(from, entries));
     }
 
-    /** The first segment without a count; only its leader may know the position of the cursor. */
+    /** The first segment that ended without recording the position of the cursor. */
     static Optional<SegmentMetadata> firstUncounted(TopicMetadata known) {
         int from = known.cursor().segment();
         for (SegmentMetadata segment : known.segments()) {
-            if (segment.state() == SegmentState.SEALING && segment.number() >= from) {
+            boolean isGivenUpUnsealed = segment.loss() == Loss.GIVEN_UP && segment.isSealedEmpty();
+            if ((segment.state() == SegmentState.SEALING || isGivenUpUnsealed)
+                    && segment.number() >= from) {
                 return Optional.of(segment);
             }
         }
@@ -183,8 +186,8 @@ public final class TopicEntries implements SharedCursor.Source {
     }
 
     /**
-     * The end of a sealed segment is the start of the next one; removed and trimmed entries are
-     * skipped.
+     * The end of a sealed segment is the start of the next one; removed, trimmed and {@linkplain
+     * Loss#SKIPPED skipped} entries are passed over.
      */
     public static CursorPosition skipSealedEnds(TopicMetadata known, CursorPosition place) {
         CursorPosition at = place.compareTo(known.beginning()) < 0 ? known.beginning() : place;
@@ -198,7 +201,8 @@ public final class TopicEntries implements SharedCursor.Source {
         Optional<SegmentMetadata> segment = known.segment(at.segment());
         return segment.isPresent()
                 && segment.get().count().isPresent()
-                && at.offset() >= segment.get().count().getAsLong()
+                && (at.offset() >= segment.get().count().getAsLong()
+                        || segment.get().loss() == Loss.SKIPPED)
                 && known.segment(at.segment() + 1).isPresent();
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.directory;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -10,6 +11,7 @@ import io.walrus.metadata.UseSegment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -50,28 +52,61 @@ public record RecoveryPlan(
         for (TopicMetadata topic : last.topics().values()) {
             for (SegmentMetadata segment : topic.segments()) {
                 SegmentId id = new SegmentId(topic.name(), segment.number());
-                if (!segment.isAt(nodeId, storeId) && !segment.isSealedEmpty()) {
+                if (!segment.isAt(nodeId, storeId)
+                        && !segment.isSealedEmpty()
+                        && !segment.isGivenUp()) {
                     missing.add(id);
                 } else if (segment.state() != SegmentState.SEALED) {
                     unsealed.add(id);
                 }
             }
         }
-        ClusterMetadata recovered =
-                new ClusterMetadata(
-                        newClusterId,
-                        last.version(),
-                        last.replicationFactor(),
-                        last.ackQuorum(),
-                        last.lastInitialLeader(),
-                        last.epochFloor(),
-                        kept,
-                        Collections.emptySortedSet(),
-                        last.topics(),
-                        Collections.emptySortedMap(),
-                        last.featureLevel(),
-                        last.retention());
-        return new RecoveryPlan(recovered, removed, missing, unsealed);
+        // A survivor that was no longer a member registers again when it starts.
+        NodeMetadata survivor =
+                kept.getOrDefault(nodeId, new NodeMetadata(nodeId, "", "", 0, storeId, 0));
+        ClusterMetadata alone =
+                withMembers(last, newClusterId, new TreeMap<>(Map.of(nodeId, survivor)));
+        return new RecoveryPlan(
+                withMembers(withLossesAccepted(alone), newClusterId, kept),
+                removed,
+                missing,
+                unsealed);
+    }
+
+    /**
+     * Records what the survivor lacks. The outcome must not be left to the membership, because new
+     * nodes may join under the old ids before the survivor has sealed anything.
+     */
+    private static ClusterMetadata withLossesAccepted(ClusterMetadata alone) {
+        ClusterMetadata state = alone;
+        for (TopicMetadata topic : alone.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (segment.isLost(alone)
+                        || !(segment.isSealedEmpty()
+                                || segment.isWholeAt(segment.holders(alone)))) {
+                    var id = new SegmentId(topic.name(), segment.number());
+                    state = state.apply(new GiveUpSegment(id, topic.id(), true)).next();
+                }
+            }
+        }
+        return state;
+    }
+
+    private static ClusterMetadata withMembers(
+            ClusterMetadata last, String clusterId, TreeMap<Integer, NodeMetadata> members) {
+        return new ClusterMetadata(
+                clusterId,
+                last.version(),
+                last.replicationFactor(),
+                last.ackQuorum(),
+                last.lastInitialLeader(),
+                last.epochFloor(),
+                members,
+                Collections.emptySortedSet(),
+                last.topics(),
+                Collections.emptySortedMap(),
+                last.featureLevel(),
+                last.retention());
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */

@@ -70,7 +70,9 @@ final class GroupReporter {
     }
 
     private static long missed(GroupState state, TopicMetadata topic) {
-        return state.missed() + topic.missedFrom(PackedPlace.position(state.next()));
+        CursorPosition next = PackedPlace.position(state.next());
+        var afterAll = new CursorPosition(topic.lastSegment().number() + 1, 0);
+        return state.missed() + topic.missedBetween(next, afterAll);
     }
 
     private CompletionStage<Long> entriesFrom(TopicMetadata topic, CursorPosition next) {
@@ -93,7 +95,7 @@ final class GroupReporter {
      * do.
      */
     private CompletionStage<Long> count(TopicMetadata topic, SegmentMetadata segment) {
-        if (segment.count().isEmpty() && segment.isLost(view)) {
+        if (segment.isGivenUp() || (segment.count().isEmpty() && segment.isMissing(view))) {
             return CompletableFuture.completedStage(0L);
         }
         return segment.count().isPresent()

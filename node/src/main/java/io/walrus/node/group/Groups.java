@@ -226,15 +226,17 @@ public final class Groups {
                 .whenComplete(
                         (state, failure) -> failedLoads.record(own, group.toString(), failure))
                 .thenCompose(
-                        state ->
-                                state.isEmpty()
-                                        ? CompletableFuture.completedStage(
-                                                start(
-                                                        own,
-                                                        group,
-                                                        null,
-                                                        new GroupClock(scheduler, clockMillis)))
-                                        : resume(own, group, state.get(), loader.source()));
+                        state -> {
+                            if (state.isPresent()) {
+                                return resume(own, group, state.get(), loader.source());
+                            }
+                            var clock = new GroupClock(scheduler, clockMillis);
+                            return loader.hasPassedLoss()
+                                    ? GroupRestart.stateOf(metadata.view(), group, node)
+                                            .thenApply(fresh -> start(own, group, fresh, clock))
+                                    : CompletableFuture.completedStage(
+                                            start(own, group, null, clock));
+                        });
     }
 
     private CompletionStage<GroupCoordinator> resume(
@@ -488,12 +490,7 @@ public final class Groups {
     private static CompletionStage<Void> inherit(GroupCoordinator group, Reply first) {
         if (first instanceof Reply.Json json) {
             var state = new JsonObject(json.text());
-            return group.store()
-                    .inherit(
-                            new GroupSettings(
-                                    state.getInteger("max_deliveries"),
-                                    state.getString("dead_letter_topic")),
-                            state.getBoolean("by_key"));
+            return group.store().inherit(GroupSettings.of(state), state.getBoolean("by_key"));
         }
         var err = (Reply.Err) first;
         return err.code() == ErrorCode.NO_GROUP

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.storage.StoredTopic;
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
 
 /**
  * Moves a group past entries that no node has any more, because retention removed their segment,
- * the topic was trimmed or the segment was lost, and counts them as missed.
+ * the topic was trimmed or an operator gave the segment up, and counts them as missed.
  *
  * <p>A worker that holds such an entry can still finish it, and later entries of its key must wait
  * for that. So a held entry is skipped only when its hold ends. A redriven entry stays as long as
@@ -47,11 +48,10 @@ final class MissedEntries {
 
     /** Skips pending entries that the metadata shows to be gone. Cheap if there are none. */
     void skipPending() {
-        ClusterMetadata now = view.get();
-        topic.knownIn(now).ifPresent(known -> store.run(state -> skipPending(state, known, now)));
+        topic.knownIn(view.get()).ifPresent(known -> store.run(state -> skipPending(state, known)));
     }
 
-    private void skipPending(GroupState state, TopicMetadata known, ClusterMetadata cluster) {
+    private void skipPending(GroupState state, TopicMetadata known) {
         long now = clockMillis.getAsLong();
         long first = PackedPlace.of(known.beginning());
         int lost = scannedLost;
@@ -59,7 +59,7 @@ final class MissedEntries {
         while (expired.size() < SKIPPED_MAX && state.pending().firstDueMillis() <= now) {
             long place = state.pending().first();
             int segment = PackedPlace.segment(place);
-            if ((place >= first && !isLost(known, segment, cluster)) || isRedriven(state, place)) {
+            if ((place >= first && !isGivenUp(known, segment)) || isRedriven(state, place)) {
                 break;
             }
             lost = place >= first ? segment : lost;
@@ -112,8 +112,8 @@ final class MissedEntries {
         return state.letters().letterOf(place).isPresent();
     }
 
-    private static boolean isLost(TopicMetadata known, int number, ClusterMetadata cluster) {
-        return known.segment(number).filter(segment -> segment.isLost(cluster)).isPresent();
+    private static boolean isGivenUp(TopicMetadata known, int number) {
+        return known.segment(number).filter(SegmentMetadata::isGivenUp).isPresent();
     }
 
     /**
@@ -149,20 +149,13 @@ final class MissedEntries {
     /** Moves the group's next new entry to the topic's beginning, or to a later segment. */
     void skipNew(long from, long to) {
         long missed =
-                topic.knownIn(view.get()).map(known -> countBetween(known, from, to)).orElse(0L);
-        store.with(state -> store.change(Kind.SKIP, missed, to));
-    }
-
-    private static long countBetween(TopicMetadata known, long from, long to) {
-        long removed =
-                known.missedFrom(PackedPlace.position(from))
-                        - known.missedFrom(PackedPlace.position(to));
-        long kept = Math.max(from, PackedPlace.of(known.beginning()));
-        long lost =
-                known.segment(PackedPlace.segment(kept))
-                        .filter(segment -> segment.number() < PackedPlace.segment(to))
-                        .map(segment -> segment.count().orElse(0) - PackedPlace.offset(kept))
+                topic.knownIn(view.get())
+                        .map(
+                                known ->
+                                        known.missedBetween(
+                                                PackedPlace.position(from),
+                                                PackedPlace.position(to)))
                         .orElse(0L);
-        return removed + Math.max(0, lost);
+        store.with(state -> store.change(Kind.SKIP, missed, to));
     }
 }

@@ -219,7 +219,7 @@ final class TakeQueue {
                             if (Refusals.of(failure).code() != ErrorCode.GONE) {
                                 return CompletableFuture.failedStage(failure);
                             }
-                            // No node has the segment any more.
+                            // An operator has given up the segment.
                             missed.skipNew(next, PackedPlace.of(PackedPlace.segment(next) + 1, 0));
                             return readNew(wanted, bytesMax);
                         });

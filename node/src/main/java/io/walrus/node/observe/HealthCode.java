@@ -33,7 +33,7 @@ public enum HealthCode {
     SEGMENTS_MISSING(
             Severity.OUTAGE,
             "{N partition} cannot be read in full, because segments are missing from the cluster",
-            "Bring back the nodes that held them, or give the segments up"),
+            "Bring back the nodes that held them, or give them up with 'walrus cluster accept-loss'"),
     SEGMENTS_UNAVAILABLE(
             Severity.OUTAGE,
             "{N partition} cannot be read in full, because all replicas of a segment are down",
@@ -53,7 +53,7 @@ public enum HealthCode {
     GROUP_STATE_LOST(
             Severity.OUTAGE,
             "Node {node} has lost the state of groups in {N partition}",
-            "Requests to those groups name the command that resets them"),
+            "Bring back the nodes that held it, or restart the groups with 'walrus cluster accept-loss'"),
     GROUP_NOT_LOADED(
             Severity.OUTAGE,
             "Node {node} cannot load the state of groups in {N partition}",
@@ -94,6 +94,10 @@ public enum HealthCode {
             Severity.RISK,
             "A segment is being sealed after a failover in {N partition}",
             "Readers resume when that is done, normally within seconds"),
+    SEGMENTS_GIVEN_UP(
+            Severity.RISK,
+            "GET and READ stop at segments that were given up with their node, in {N partition}",
+            "Move them past those segments with 'walrus cluster accept-loss'"),
     REPLICAS_DAMAGED(
             Severity.RISK,
             "Node {node} has damage in {N file} of segments or shared cursors",

@@ -114,6 +114,10 @@ public final class NodeReports {
         topic.segments().stream()
                 .filter(segment -> segment.isLost(now))
                 .forEach(segment -> lost.add(segment.number()));
+        ArrayNode givenUp = state.putArray("given_up_segments");
+        topic.segments().stream()
+                .filter(SegmentMetadata::isGivenUp)
+                .forEach(segment -> givenUp.add(segment.number()));
     }
 
     private ObjectNode stateOf(ClusterMetadata now, TopicMetadata topic) {

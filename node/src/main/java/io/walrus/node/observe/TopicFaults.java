@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -74,9 +75,11 @@ final class TopicFaults {
         SegmentMetadata segment =
                 faultsOf(topic, view, nodes).getOrDefault(code, topic.lastSegment());
         String detail =
-                "segment %d of %s, on nodes %s"
+                "segment %d of %s%s"
                         .formatted(
-                                segment.number(), ClientTopics.nameOf(topic), segment.replicas());
+                                segment.number(),
+                                ClientTopics.nameOf(topic),
+                                segment.isGivenUp() ? "" : ", on nodes " + segment.replicas());
         return new HealthReason(code, 0, names.size(), topic.name(), detail);
     }
 
@@ -92,6 +95,9 @@ final class TopicFaults {
             return faults;
         }
         for (SegmentMetadata segment : topic.segments()) {
+            if (segment.loss() == Loss.GIVEN_UP) {
+                faults.putIfAbsent(HealthCode.SEGMENTS_GIVEN_UP, segment);
+            }
             if (segment.state() == SegmentState.OPEN
                     || segment.isSealedEmpty()
                     || segment.isGivenUp()) {

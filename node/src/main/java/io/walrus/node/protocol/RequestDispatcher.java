@@ -16,6 +16,7 @@ import io.walrus.node.task.Reservation;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
@@ -293,6 +294,7 @@ final class RequestDispatcher {
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
             case CATALOG, RESTORE, LOAD -> router.backup((BackupCommand) command, isPeer, answer);
+            case MISSING, GIVEUP -> router.losses().answer((LossCommand) command, answer);
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
             default -> route((Command.OnTopic) command, answer);
         }

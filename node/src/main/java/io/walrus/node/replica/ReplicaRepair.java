@@ -267,6 +267,8 @@ final class ReplicaRepair {
     private boolean isSurplus(StoredSegment segment, ClusterMetadata view) {
         return segment.knownIn(view)
                 .filter(known -> known.state() == SegmentState.SEALED)
+                // An operator may still want to salvage these entries.
+                .filter(known -> !known.isGivenUp())
                 .filter(known -> !known.isAt(self.nodeId(), self.storeId()))
                 .filter(
                         known ->

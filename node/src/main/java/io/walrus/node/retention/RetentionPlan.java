@@ -227,12 +227,11 @@ public record RetentionPlan(
         return limit > 0 && amount >= limit;
     }
 
-    /** A lost segment will never be sealed, so it does not stop retention. */
+    /** A missing segment stops retention too, because removing it would fix its count at 0. */
     private static int firstUnsealed(Facts facts, boolean includesOpen) {
         int last = facts.topic().lastSegment().number();
         return facts.topic().segments().stream()
                 .filter(segment -> segment.state() == SegmentState.SEALING)
-                .filter(segment -> segment.number() == last || !segment.isLost(facts.view()))
                 .mapToInt(SegmentMetadata::number)
                 .findFirst()
                 .orElse(includesOpen ? last + 1 : last);

@@ -118,7 +118,7 @@ final class BackupHandlers {
                         .anyMatch(
                                 one -> one.state() == SegmentState.SEALING && !one.isLost(view))) {
             cursors.hurryRecovery(topic);
-            throw new RefusedException(TopicOffsets.unknown(topic));
+            throw new RefusedException(TopicOffsets.unknown(view, topic));
         }
         return cursors.position(stored)
                 .exceptionallyCompose(

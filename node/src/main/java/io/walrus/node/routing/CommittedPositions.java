@@ -50,8 +50,10 @@ final class CommittedPositions {
     }
 
     private CursorPosition placeOf(long offset, TopicMetadata partition) {
-        return TopicOffsets.placeOf(
-                        metadata.view(), partition, Math.max(offset, partition.startOffset()))
-                .orElseThrow(() -> new RefusedException(TopicOffsets.unknown(partition)));
+        return TopicOffsets.placeOf(partition, Math.max(offset, partition.startOffset()))
+                .orElseThrow(
+                        () ->
+                                new RefusedException(
+                                        TopicOffsets.unknown(metadata.view(), partition)));
     }
 }

@@ -360,8 +360,10 @@ public final class DataPlane {
         return handlers;
     }
 
+    /** The count of a given-up segment says nothing about the copy of a store that has returned. */
     private OptionalLong countOf(StoredSegment segment) {
         return segment.knownIn(metadata.view())
+                .filter(known -> !known.isGivenUp())
                 .map(SegmentMetadata::count)
                 .orElse(OptionalLong.empty());
     }

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
@@ -89,8 +90,8 @@ final class GroupNode implements Groups.Node {
     }
 
     /**
-     * A group gives up what is gone, so that is said only of what the metadata shows as lost. A
-     * replica that was asked at the wrong moment may say so too, and is asked again.
+     * A group skips what is gone, so only a segment that an operator has given up is reported as
+     * that. The group waits at a missing one.
      */
     private EntrySource source(StoredTopic topic, TopicEntries entries) {
         return (from, entriesMax, bytesMax) ->
@@ -99,16 +100,16 @@ final class GroupNode implements Groups.Node {
                                 failure ->
                                         CompletableFuture.failedStage(
                                                 Refusals.of(failure).code() != ErrorCode.GONE
-                                                                || isLost(topic, from)
+                                                                || isGivenUp(topic, from)
                                                         ? failure
                                                         : notNow(failure)));
     }
 
-    private boolean isLost(StoredTopic topic, CursorPosition from) {
+    private boolean isGivenUp(StoredTopic topic, CursorPosition from) {
         ClusterMetadata view = metadata.view();
         return view.topic(topic.name())
                 .flatMap(known -> known.segment(TopicEntries.skipSealedEnds(known, from).segment()))
-                .filter(segment -> segment.isLost(view))
+                .filter(SegmentMetadata::isGivenUp)
                 .isPresent();
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
@@ -253,7 +254,7 @@ final class LongPolls {
                                             : reply);
         }
         SegmentMetadata segment = known.get();
-        if (segment.isLost(metadata.view())) {
+        if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
             return done(SegmentReader.lost(new SegmentId(topic.name(), wait.segment()), segment));
         }
         return segment.state() == SegmentState.SEALED

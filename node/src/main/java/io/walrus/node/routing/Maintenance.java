@@ -75,6 +75,7 @@ public final class Maintenance {
     private final Segments segments;
     private final Copies copies;
     private final Requests requests;
+    private final AbandonedSegments abandoned;
     private volatile boolean isStarted;
 
     /** Makes the parts see one change at a time, and guards the next two fields. */
@@ -107,6 +108,7 @@ public final class Maintenance {
         this.segments = segments;
         this.copies = copies;
         this.requests = requests;
+        this.abandoned = new AbandonedSegments(metadata);
 
         ticks.add(requests.longPolls().ticker());
         ticks.add(requests.handlers().longTakes().ticker());
@@ -218,6 +220,7 @@ public final class Maintenance {
             return;
         }
         sweep();
+        abandoned.monitor();
         segments.retention().monitor();
         requests.groups().monitor();
         copies.rebalancer().monitor();

@@ -40,9 +40,9 @@ final class OffsetHandlers {
                                             .formatted(wanted, topic.name(), start)));
             return;
         }
-        Optional<CursorPosition> found = TopicOffsets.placeOf(metadata.view(), topic, wanted);
+        Optional<CursorPosition> found = TopicOffsets.placeOf(topic, wanted);
         if (found.isEmpty()) {
-            forwarder.answer(request, TopicOffsets.unknown(topic));
+            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
             return;
         }
         CursorPosition place = found.get();
@@ -66,7 +66,7 @@ final class OffsetHandlers {
     }
 
     void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf place, RoutedRequest request) {
-        OptionalLong base = TopicOffsets.baseOf(metadata.view(), topic, place.segment());
+        OptionalLong base = TopicOffsets.baseOf(topic, place.segment());
         long countMax =
                 topic.segment(place.segment())
                         .map(SegmentMetadata::count)
@@ -94,15 +94,15 @@ final class OffsetHandlers {
         } else if (topic.segment(place.segment()).isEmpty()) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
         } else {
-            forwarder.answer(request, TopicOffsets.unknown(topic));
+            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
         }
     }
 
     void offsets(TopicMetadata topic, RecordCommand.Offsets offsets, RoutedRequest request) {
         int last = topic.lastSegment().number();
-        OptionalLong base = TopicOffsets.baseOf(metadata.view(), topic, last);
+        OptionalLong base = TopicOffsets.baseOf(topic, last);
         if (base.isEmpty()) {
-            forwarder.answer(request, TopicOffsets.unknown(topic));
+            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
             return;
         }
         atEnd(

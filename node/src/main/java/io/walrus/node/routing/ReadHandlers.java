@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.SegmentReader;
@@ -16,6 +17,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -47,6 +49,14 @@ final class ReadHandlers {
         if (refusesTrimmed(topic, fetch.segment(), fetch.offset(), request)) {
             return;
         }
+        Optional<SegmentMetadata> salvageable =
+                topic.segment(fetch.segment())
+                        .filter(segment -> segment.isGivenUp() && segment.isSealedEmpty())
+                        .filter(segment -> !segment.isLeaderLost(metadata.view()));
+        if (salvageable.isPresent()) {
+            salvage(topic, salvageable.get(), fetch, request);
+            return;
+        }
         forwarder.toHolder(
                 request,
                 topic,
@@ -55,6 +65,29 @@ final class ReadHandlers {
                 segment ->
                         store.read(segment, fetch.offset(), 1, 1)
                                 .thenApply(entries -> fetched(fetch, entries)));
+    }
+
+    /**
+     * Reads a segment that was given up before its seal, at the leader that has since returned.
+     * These entries have no topic offsets, so only FETCH reaches them.
+     */
+    private void salvage(
+            TopicMetadata topic,
+            SegmentMetadata known,
+            Command.Fetch fetch,
+            RoutedRequest request) {
+        StoredSegment held = StoredSegment.of(topic, known.number());
+        forwarder.toNode(
+                request,
+                known.leaderNode(),
+                () ->
+                        forwarder.answer(
+                                request,
+                                store.read(held, fetch.offset(), 1, 1),
+                                entries ->
+                                        entries.isEmpty()
+                                                ? SegmentReader.lost(held.id(), known)
+                                                : fetched(fetch, entries)));
     }
 
     /** Answers a request for an entry that is still stored, but lies before the start offset. */
@@ -215,6 +248,7 @@ final class ReadHandlers {
                 TimeSearch.find(
                         metadata.view(),
                         topic,
+                        place.epochMillis(),
                         segment -> reads.offsetAt(segment, place.epochMillis())),
                 found -> found);
     }

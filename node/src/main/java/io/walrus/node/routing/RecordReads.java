@@ -64,9 +64,10 @@ public final class RecordReads {
     /** The topic offset after the last acknowledged entry, confirmed by the holder of the lease. */
     public CompletionStage<Long> endOf(ClusterMetadata view, TopicMetadata topic) {
         SegmentMetadata last = topic.lastSegment();
-        OptionalLong base = TopicOffsets.baseOf(view, topic, last.number());
+        OptionalLong base = TopicOffsets.baseOf(topic, last.number());
         if (base.isEmpty() || last.state() != SegmentState.OPEN) {
-            return CompletableFuture.failedStage(new RefusedException(TopicOffsets.unknown(topic)));
+            return CompletableFuture.failedStage(
+                    new RefusedException(TopicOffsets.unknown(view, topic)));
         }
         CompletionStage<Long> count =
                 last.leaderNode() == self.nodeId()

@@ -49,11 +49,14 @@ final class RequestForwarder {
 
     /** Runs a request on the leader of the open segment, which also owns the shared cursor. */
     void toLeader(RoutedRequest request, TopicMetadata topic, Runnable here) {
-        SegmentMetadata last = topic.lastSegment();
-        if (last.leaderNode() == self.nodeId()) {
+        toNode(request, topic.lastSegment().leaderNode(), here);
+    }
+
+    void toNode(RoutedRequest request, int nodeId, Runnable here) {
+        if (nodeId == self.nodeId()) {
             here.run();
         } else {
-            forward(request, last.leaderNode());
+            forward(request, nodeId);
         }
     }
 
@@ -75,7 +78,7 @@ final class RequestForwarder {
             answerRemoved(request, topic, number);
         } else if (segment.isEmpty()) {
             answerUnknownSegment(request, StoredSegment.of(topic, number));
-        } else if (segment.get().isSealedEmpty()) {
+        } else if (segment.get().isSealedEmpty() && !segment.get().isGivenUp()) {
             request.answer().accept(ifEmpty);
         } else if (segment.get().isLost(metadata.view())) {
             request.answer()

@@ -50,6 +50,7 @@ public final class Router {
     private final long rpcNanos;
     private final Scheduler clock;
     private final ClientRequests clients;
+    private final Losses losses;
     private final FailingRequests failing;
 
     /**
@@ -70,6 +71,7 @@ public final class Router {
         this.rpcNanos = TimeUnit.MILLISECONDS.toNanos(options.rpcTimeoutMillis());
         this.clock = clock;
         this.clients = new ClientRequests(this, metadata);
+        this.losses = new Losses(metadata);
         this.failing = new FailingRequests(clock::nanoTime, rpcNanos);
     }
 
@@ -81,6 +83,11 @@ public final class Router {
     /** Returns the entry point for requests that name topics as clients do. */
     public ClientRequests clients() {
         return clients;
+    }
+
+    /** Returns the service that gives up missing segments. */
+    public Losses losses() {
+        return losses;
     }
 
     /** Returns the service that creates topics with partitions and settings. */

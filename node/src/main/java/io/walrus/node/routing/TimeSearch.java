@@ -14,7 +14,8 @@ import java.util.concurrent.CompletionStage;
  * Finds the first position of a topic at or after a time: a binary search over the segments, whose
  * times rise, and then a search on the node that holds the segment. Any thread; nothing blocks.
  *
- * <p>Lost segments and trimmed entries are skipped.
+ * <p>Given-up segments and trimmed entries are skipped. If the position may be in a missing
+ * segment, the result is the start of that segment, where a reader has to wait.
  */
 final class TimeSearch {
 
@@ -35,7 +36,8 @@ final class TimeSearch {
     }
 
     /** Completes with a {@link Reply.Place}; fails as a question of {@code asked} does. */
-    static CompletionStage<Reply> find(ClusterMetadata view, TopicMetadata topic, Asked asked) {
+    static CompletionStage<Reply> find(
+            ClusterMetadata view, TopicMetadata topic, long epochMillis, Asked asked) {
         SegmentMetadata last = topic.lastSegment();
         CursorPosition start = topic.beginning();
         Asked untrimmed =
@@ -51,11 +53,34 @@ final class TimeSearch {
                         .filter(segment -> segment.number() >= start.segment())
                         .filter(segment -> segment == last || !segment.isLost(view))
                         .toList();
-        return new TimeSearch(topic.name(), held, untrimmed).between(0, held.size() - 1);
+        return new TimeSearch(topic.name(), held, untrimmed)
+                .between(0, held.size() - 1)
+                .thenApply(found -> orMissing(view, topic, epochMillis, found))
+                .thenApply(place -> new Reply.Place(place.segment(), place.offset()));
+    }
+
+    /** Goes back over the missing segments that come directly before the position. */
+    private static CursorPosition orMissing(
+            ClusterMetadata view, TopicMetadata topic, long epochMillis, CursorPosition found) {
+        if (found.offset() > 0 || epochMillis == Long.MAX_VALUE) {
+            return found;
+        }
+        CursorPosition place = found;
+        for (int number = found.segment() - 1; number >= topic.beginning().segment(); number--) {
+            SegmentMetadata earlier = topic.segment(number).orElseThrow();
+            boolean isOlder =
+                    earlier.size().filter(size -> size.newestMillis() < epochMillis).isPresent();
+            if (earlier.isMissing(view) && !isOlder) {
+                place = new CursorPosition(number, 0);
+            } else if (!earlier.isGivenUp() && !earlier.isSealedEmpty()) {
+                break;
+            }
+        }
+        return place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
     }
 
     /** No segment in front of the range has it; the last one of the range does, or none. */
-    private CompletionStage<Reply> between(int low, int high) {
+    private CompletionStage<CursorPosition> between(int low, int high) {
         int middle = (low + high) >>> 1;
         SegmentMetadata segment = segments.get(middle);
         return asked.offsetIn(new SegmentId(topic, segment.number()))
@@ -77,7 +102,7 @@ final class TimeSearch {
         return segment.count().isPresent() && offset >= segment.count().getAsLong();
     }
 
-    private static CompletionStage<Reply> done(int segment, long offset) {
-        return CompletableFuture.completedFuture(new Reply.Place(segment, offset));
+    private static CompletionStage<CursorPosition> done(int segment, long offset) {
+        return CompletableFuture.completedFuture(new CursorPosition(segment, offset));
     }
 }

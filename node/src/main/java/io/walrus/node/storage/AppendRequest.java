@@ -14,6 +14,7 @@ import java.util.List;
  * @param first the producer's number of the first entry, if it numbers them
  * @param topicId the only incarnation of the topic that may store them; 0: whichever has the name
  * @param isRecords the payloads are encoded records instead of plain entries
+ * @param needsOffset they are sent only to a segment whose topic offsets are known
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -22,7 +23,20 @@ public record AppendRequest(
         int segment,
         ProducerSequence first,
         long topicId,
-        boolean isRecords) {
+        boolean isRecords,
+        boolean needsOffset) {
+
+    /** Entries that do not need a topic offset. */
+    public AppendRequest(
+            List<ByteBuffer> payloads,
+            boolean isAtomic,
+            boolean isForwarded,
+            int segment,
+            ProducerSequence first,
+            long topicId,
+            boolean isRecords) {
+        this(payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, false);
+    }
 
     /** Plain entries. */
     public AppendRequest(
@@ -56,6 +70,12 @@ public record AppendRequest(
         return new AppendRequest(payloads, false, false, 0, ProducerSequence.NONE);
     }
 
+    /** The same entries, for a sender that has to report their topic offset. */
+    public AppendRequest needingOffset() {
+        return new AppendRequest(
+                payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, true);
+    }
+
     public int count() {
         return payloads.size();
     }
@@ -81,6 +101,7 @@ public record AppendRequest(
                         segment,
                         first.plus(done),
                         topicId,
-                        isRecords);
+                        isRecords,
+                        needsOffset);
     }
 }

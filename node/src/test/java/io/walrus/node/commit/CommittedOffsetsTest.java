@@ -2,6 +2,7 @@ package io.walrus.node.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -129,6 +130,22 @@ final class CommittedOffsetsTest {
         tickAfter(200);
 
         assertThat(committed()).containsExactly(4L);
+    }
+
+    @Test
+    void givenUpSegmentLeavesTheOlderOffsets() {
+        commit(3);
+        node.roll(0, 2);
+        node.openSegment(0).addAll(StateFormat.encode(List.of(offset(0, 4, ""))));
+        node.roll(0, 1);
+        node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
+        assertThat(refusal().message()).contains("walrus cluster accept-loss");
+
+        node.apply(new GiveUpSegment(new SegmentId(OffsetsTopic.NAME, 2), node.own(0).id(), true));
+        tickAfter(200);
+
+        assertThat(committed()).containsExactly(3L);
+        assertThat(commit(5)).isCompleted();
     }
 
     @Test

@@ -40,7 +40,9 @@ class RecoveryPlanTest {
         assertThat(plan.recovered().clusterId()).isEqualTo("new");
         assertThat(plan.recovered().nodes().values()).containsExactly(node(1));
         assertThat(plan.recovered().draining()).isEmpty();
-        assertThat(plan.recovered().topics()).isEqualTo(last.topics());
+        assertThat(plan.recovered().topic("here")).isEqualTo(last.topic("here"));
+        assertThat(plan.recovered().topic("elsewhere").orElseThrow().firstSegment().isGivenUp())
+                .isTrue();
     }
 
     @Test

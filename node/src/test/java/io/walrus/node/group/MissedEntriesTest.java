@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -45,11 +46,12 @@ class MissedEntriesTest {
     }
 
     @Test
-    void entriesOfALostSegmentAreSkippedInBulk() {
+    void entriesOfAGivenUpSegmentAreSkippedInBulk() {
         group.roll(group.topic("t"), 2);
         blockBehindAKey(5_000);
         group.put(7, "never seen");
         group.roll(group.topic("t"), 1);
+        group.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
         group.apply(new MetadataCommand.RemoveNode(2, "store-2"));
         group.put(OneGroup.keyed("k"));
         group.expire();

@@ -376,7 +376,7 @@ final class OneGroup implements Groups.Node {
             }
             TopicMetadata known = topic(topic.name());
             CursorPosition from = TopicEntries.skipSealedEnds(known, place);
-            if (known.segment(from.segment()).orElseThrow().isLost(metadata.view())) {
+            if (known.segment(from.segment()).orElseThrow().isGivenUp()) {
                 return CompletableFuture.failedStage(new RefusedException(ErrorCode.GONE, "lost"));
             }
             List<Buffer> all = segment(known, from.segment());
@@ -393,9 +393,7 @@ final class OneGroup implements Groups.Node {
                 }
                 bytes += all.get(at).length();
                 TopicRecord record = records.getOrDefault(all.get(at), TopicRecord.of(all.get(at)));
-                long offset =
-                        TopicOffsets.baseOf(metadata.view(), known, from.segment()).orElseThrow()
-                                + at;
+                long offset = TopicOffsets.baseOf(known, from.segment()).orElseThrow() + at;
                 found.add(
                         asRecords
                                 ? new StoredRecord(appendedMillis, offset, record).encode()

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.ExpelNode;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
@@ -63,12 +65,13 @@ class GroupPositionsTest {
     }
 
     @Test
-    void groupStepsOverEntriesThatNoNodeHas() {
+    void groupStepsOverEntriesThatWereGivenUp() {
         node.metadata.apply(new RegisterNode(new NodeMetadata(2, "h:2", "h", 2, "store-2", 1), ""));
         assertThat(ask(new Command.Roll("events"))).isEqualTo(Reply.ok());
         rollOver(0, 2);
         rollOver(4, 2);
         rollOver(0, 1);
+        node.metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
         assertThat(node.metadata.apply(new ExpelNode(2, "store-2")).isApplied()).isTrue();
         node.maintenance.onChange(ViewChange.whole(node.metadata.view()));
         put('d');

@@ -3,7 +3,6 @@ package io.walrus.node.kafka.data;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
@@ -31,7 +30,7 @@ final class FetchReads {
     private static final long KEEP_MILLIS = 1_000;
 
     /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
-    record Range(ClusterMetadata view, TopicMetadata partition, long end, int bytesMax) {}
+    record Range(TopicMetadata partition, long end, int bytesMax) {}
 
     private record Start(long topicId, long topicOffset) {}
 
@@ -108,13 +107,14 @@ final class FetchReads {
         }
     }
 
-    /** Reads segment by segment. A lost one is a gap in the offsets, which consumers pass over. */
+    /**
+     * Reads segment by segment. A given-up one is a gap in the offsets, but a missing one fails.
+     */
     CompletionStage<Void> fill(Range range, FetchedRecords records) {
         for (long next = records.nextOffset(); next < range.end() && !records.isFull(); ) {
-            CursorPosition place =
-                    TopicOffsets.placeOf(range.view(), range.partition(), next).orElseThrow();
+            CursorPosition place = TopicOffsets.placeOf(range.partition(), next).orElseThrow();
             SegmentMetadata segment = range.partition().segment(place.segment()).orElseThrow();
-            if (segment.state() == SegmentState.SEALED && segment.isLost(range.view())) {
+            if (segment.isGivenUp()) {
                 next += segment.count().orElseThrow() - place.offset();
                 continue;
             }

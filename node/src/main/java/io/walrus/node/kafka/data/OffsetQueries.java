@@ -105,8 +105,7 @@ final class OffsetQueries {
                                 time == ListOffsetsRequest.LATEST_TIMESTAMP
                                         ? CompletableFuture.completedStage(
                                                 bound(end, partition.lastSegment()))
-                                        : search.find(
-                                                partitions.view(), partition, end, time, request));
+                                        : search.find(partition, end, time, request));
     }
 
     private static Optional<TimestampSearch.Found> bound(
@@ -171,7 +170,7 @@ final class OffsetQueries {
             return reads.endOf(partitions.view(), partition);
         }
         return CompletableFuture.completedStage(
-                TopicOffsets.baseOf(partitions.view(), partition, segment.number() + 1)
+                TopicOffsets.baseOf(partition, segment.number() + 1)
                         .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception));
     }
 }

@@ -80,9 +80,7 @@ final class PartitionFetch {
                             end -> {
                                 requireInRange(partition, end);
                                 return read(
-                                        new FetchReads.Range(
-                                                partitions.view(), partition, end, bytesMax),
-                                        isFirst);
+                                        new FetchReads.Range(partition, end, bytesMax), isFirst);
                             })
                     .exceptionally(this::fail)
                     .thenRun(() -> records.trim());

@@ -205,12 +205,20 @@ final class Produce {
                             services.router()
                                     .append(
                                             partition.name(),
-                                            AppendRequest.ofRecords(
-                                                    batch.records(), batch.first(), partition.id()),
+                                            requestOf(batch, partition),
                                             (count, outcome) -> settled.complete(outcome));
                             return settled;
                         })
                 .thenCompose(outcome -> report(stored, outcome, result));
+    }
+
+    private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {
+        var append = AppendRequest.ofRecords(batch.records(), batch.first(), partition.id());
+        return isAcknowledged() ? append.needingOffset() : append;
+    }
+
+    private boolean isAcknowledged() {
+        return request.data(ProduceRequestData.class).acks() != 0;
     }
 
     private ProducedBatch.Rules rulesOf(TopicMetadata partition) {
@@ -239,19 +247,20 @@ final class Produce {
         ClusterMetadata view = services.metadata().view();
         OptionalLong base =
                 topic.knownIn(view)
-                        .map(known -> TopicOffsets.baseOf(view, known, stored.segment().number()))
+                        .map(known -> TopicOffsets.baseOf(known, stored.segment().number()))
                         .orElse(OptionalLong.empty());
         if (base.isPresent()) {
             result.setBaseOffset(base.getAsLong() + stored.firstOffset());
             return CompletableFuture.completedStage(null);
         }
-        return awaitOffset(topic, stored, result);
+        return isAcknowledged()
+                ? awaitOffset(topic, stored, result)
+                : CompletableFuture.completedStage(null);
     }
 
     /**
-     * Waits for an earlier segment to be sealed. If that takes too long, the batch is acknowledged
-     * without an offset, as Kafka does for a duplicate; an error would make the producer store it
-     * again.
+     * The leader may have stored the batch in a segment whose offsets this node does not know yet.
+     * If they stay unknown, the producer must treat the batch like one whose reply was lost.
      */
     private CompletionStage<?> awaitOffset(
             StoredTopic topic, AppendResult.Stored stored, PartitionProduceResponse result) {
@@ -269,6 +278,11 @@ final class Produce {
                 reply -> {
                     if (reply instanceof Reply.Json json) {
                         result.setBaseOffset(new JsonObject(json.text()).getLong("offset"));
+                    } else {
+                        fail(
+                                result,
+                                Errors.REQUEST_TIMED_OUT,
+                                "the batch was stored, but its offset is not known yet");
                     }
                 });
     }

@@ -1,6 +1,5 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -56,11 +55,7 @@ final class TimestampSearch {
      * @return empty if no record is that late
      */
     CompletionStage<Optional<Found>> find(
-            ClusterMetadata view,
-            TopicMetadata partition,
-            long end,
-            long timestampMillis,
-            KafkaRequest request) {
+            TopicMetadata partition, long end, long timestampMillis, KafkaRequest request) {
         long earliestAppend =
                 Math.max(0, timestampMillis - Partitions.timestampAfterMillisMax(partition));
         var start = new CompletableFuture<Reply>();
@@ -79,12 +74,11 @@ final class TimestampSearch {
                         throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
                     }
                     long from =
-                            TopicOffsets.baseOf(view, partition, place.segment())
+                            TopicOffsets.baseOf(partition, place.segment())
                                             .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception)
                                     + place.offset();
                     var scan =
                             new Scan(
-                                    view,
                                     partition,
                                     Math.max(from, TopicOffsets.startOf(partition)),
                                     end,
@@ -108,7 +102,7 @@ final class TimestampSearch {
     /** One search, which reads on one thread at a time. */
     private final class Scan implements RecordSink {
         private final CompletableFuture<Optional<Found>> result = new CompletableFuture<>();
-        private final ClusterMetadata view;
+
         private final TopicMetadata partition;
         private final long end;
         private final long wantedMillis;
@@ -124,13 +118,12 @@ final class TimestampSearch {
         private boolean isFromStart;
 
         Scan(
-                ClusterMetadata view,
                 TopicMetadata partition,
                 long from,
                 long end,
                 long wantedMillis,
                 KafkaRequest request) {
-            this.view = view;
+
             this.partition = partition;
             this.next = from;
             this.end = end;
@@ -155,10 +148,10 @@ final class TimestampSearch {
 
         void step() {
             while (next < end && request.isConnected()) {
-                CursorPosition place = TopicOffsets.placeOf(view, partition, next).orElseThrow();
+                CursorPosition place = TopicOffsets.placeOf(partition, next).orElseThrow();
                 SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
                 if (segment.state() != SegmentState.SEALED
-                        || !(segment.isLost(view)
+                        || !(segment.isGivenUp()
                                 || isKnownToEndBefore(
                                         StoredSegment.of(partition, segment.number()),
                                         wantedMillis))) {

@@ -1,0 +1,42 @@
+package io.walrus.protocol;
+
+/** The requests with which an operator lists missing segments and accepts their loss. */
+public sealed interface LossCommand extends Command.OfBackups {
+    /** Stands for all topics. */
+    String ALL = "*";
+
+    /**
+     * Returns the topic, one of its partitions, or {@link #ALL}. The state of its groups and the
+     * committed offsets of Kafka groups are always included.
+     */
+    String topics();
+
+    /** Lists the segments that {@link GiveUp} would give up. */
+    record Missing(String topics) implements LossCommand {
+        public Missing {
+            check(topics);
+        }
+    }
+
+    /**
+     * Permanently gives up the missing segments, and moves all readers past them.
+     *
+     * @param segmentsMax the number that the operator has agreed to; if more segments are missing,
+     *     the request is refused
+     */
+    record GiveUp(String topics, int segmentsMax) implements LossCommand {
+        public GiveUp {
+            check(topics);
+            if (segmentsMax < 0) {
+                throw new IllegalArgumentException(
+                        "the number of segments must not be negative, got " + segmentsMax);
+            }
+        }
+    }
+
+    private static void check(String topics) {
+        if (!topics.equals(ALL)) {
+            TopicName.check(topics);
+        }
+    }
+}

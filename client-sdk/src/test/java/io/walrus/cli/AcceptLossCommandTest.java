@@ -1,0 +1,76 @@
+package io.walrus.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.Reply;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+final class AcceptLossCommandTest extends CliAtServer {
+    private static final String MISSING =
+            """
+            {"count":3,"segments":[
+            {"topic":"t","partition":0,"holds":"entries","segment":2,"remaining_replicas":[],"entries":40},
+            {"topic":"t","partition":1,"holds":"entries","segment":5,"remaining_replicas":[3]},
+            {"topic":"t","partition":0,"holds":"group","group":"mail","segment":1,"remaining_replicas":[]}]}
+            """;
+
+    @Test
+    void dryRunNamesTheConsequencesAndGivesUpNothing() {
+        useServer(request -> new Reply.Json(MISSING));
+
+        CliRun run = run("cluster", "accept-loss", "t", "--dry-run");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out())
+                .contains(
+                        "topic t, segment 2: readers skip its 40 entries",
+                        "topic t@1, segment 5: it was not sealed, so it keeps only the entries on node 3",
+                        "group mail of t");
+        assertNothingGivenUp();
+    }
+
+    @Test
+    void scriptNeedsYesAndConfirmsOnlyWhatWasListed() {
+        useServer(request -> new Reply.Json(MISSING));
+
+        assertThat(run("cluster", "accept-loss").exitCode()).isEqualTo(2);
+        assertNothingGivenUp();
+
+        assertThat(run("cluster", "accept-loss", "--yes").err()).isEqualTo("Gave up 3 segments.\n");
+        assertThat(server.received()).contains(new LossCommand.GiveUp(LossCommand.ALL, 3));
+    }
+
+    @Test
+    void terminalAsksFirst() {
+        useServer(request -> new Reply.Json(MISSING));
+
+        assertThat(atTerminal("\n").exitCode()).isOne();
+        assertNothingGivenUp();
+
+        assertThat(atTerminal("y\n").exitCode()).isZero();
+        assertThat(server.received()).contains(new LossCommand.GiveUp("t", 3));
+    }
+
+    @Test
+    void succeedsIfNothingIsMissing() {
+        useServer(request -> new Reply.Json("{\"count\":0,\"segments\":[]}"));
+
+        CliRun run = run("cluster", "accept-loss");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err()).startsWith("No segment is missing");
+    }
+
+    private CliRun atTerminal(String typed) {
+        return new CliRun()
+                .atTerminal(Path.of("never-written"))
+                .input(typed)
+                .run("cluster", "accept-loss", "t", "--addr", server.address());
+    }
+
+    private void assertNothingGivenUp() {
+        assertThat(server.received()).noneMatch(LossCommand.GiveUp.class::isInstance);
+    }
+}

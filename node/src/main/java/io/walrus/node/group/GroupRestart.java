@@ -1,0 +1,104 @@
+package io.walrus.node.group;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Creates the state of a group whose stored state an operator has given up. The group starts at the
+ * oldest entry, so it skips nothing. It takes its settings from another partition if it can, and is
+ * otherwise unordered and has no delivery limit.
+ */
+final class GroupRestart {
+    private static final System.Logger LOG = System.getLogger(GroupRestart.class.getName());
+
+    private GroupRestart() {}
+
+    static CompletionStage<GroupState> stateOf(
+            ClusterMetadata view, GroupOfTopic group, Groups.Node node) {
+        TopicMetadata partition =
+                group.topic()
+                        .knownIn(view)
+                        .orElseThrow(
+                                () ->
+                                        new RefusedException(
+                                                Reply.Err.unknownTopic(group.topic().name())));
+        Optional<TopicMetadata> other =
+                view.partitionsOf(partition.topicName()).stream()
+                        .filter(one -> hasOwnState(view, one, group.name()))
+                        .findFirst();
+        CompletionStage<Optional<JsonObject>> report =
+                other.isEmpty()
+                        ? CompletableFuture.completedStage(Optional.empty())
+                        : node.ask(new GroupCommand.State(other.get().name(), group.name()))
+                                .thenApply(reply -> reportIn(reply, group));
+        return report.thenApply(known -> atBeginning(partition, group, known));
+    }
+
+    /** Any other partition might ask this one for the settings in turn. */
+    private static boolean hasOwnState(
+            ClusterMetadata view, TopicMetadata partition, String group) {
+        return !InheritedGroups.includes(view, partition, group)
+                && view.topic(new GroupTopic(partition.id(), group).name())
+                        .filter(
+                                own ->
+                                        own.segments().stream()
+                                                .noneMatch(
+                                                        segment ->
+                                                                segment.isMissing(view)
+                                                                        || GroupLoader.lacksRecords(
+                                                                                segment)))
+                        .isPresent();
+    }
+
+    private static Optional<JsonObject> reportIn(Reply reply, GroupOfTopic group) {
+        if (reply instanceof Reply.Json json) {
+            return Optional.of(new JsonObject(json.text()));
+        }
+        var err = (Reply.Err) reply;
+        if (err.code() == ErrorCode.NO_GROUP || err.code() == ErrorCode.GONE) {
+            return Optional.empty();
+        }
+        throw new RefusedException(
+                ErrorCode.NO_LEADER,
+                "%s could not get its settings from another partition (%s); try again"
+                        .formatted(group, err.message()));
+    }
+
+    private static GroupState atBeginning(
+            TopicMetadata partition, GroupOfTopic group, Optional<JsonObject> report) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "The state of {0} was given up, so the group restarts at the oldest entry with {1}",
+                group,
+                report.isPresent()
+                        ? "the settings of another partition"
+                        : "no delivery limit and no order by key");
+        GroupSettings settings =
+                report.map(GroupSettings::of)
+                        .orElseGet(
+                                () ->
+                                        new GroupSettings(
+                                                0,
+                                                partition.topicName()
+                                                        + "."
+                                                        + group.name()
+                                                        + ".dead"));
+        long beginning = PackedPlace.of(partition.beginning());
+        var state =
+                new GroupState(
+                        settings,
+                        beginning,
+                        report.filter(known -> known.getBoolean("by_key")).isPresent());
+        state.apply(GroupChange.start(beginning));
+        return state;
+    }
+}
