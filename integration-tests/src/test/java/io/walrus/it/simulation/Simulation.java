@@ -54,7 +54,7 @@ final class Simulation {
         var simulation = new Simulation(time);
         time.note(simulation.cluster.setup.toString());
         try {
-            simulation.run(seed % 3 != 0);
+            simulation.run(seed % 3 != 0, seed % 5 == 4);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -71,7 +71,7 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run(boolean startsWithBatches) {
+    private void run(boolean startsWithBatches, boolean hasDelays) {
         var convergence = new Convergence(cluster);
         cluster.start();
         convergence.await();
@@ -84,6 +84,11 @@ final class Simulation {
         } else {
             useFewBusyTopics();
         }
+        // An unsynced power cut may take the records whose delivery is checked.
+        Optional<Jobs> jobs =
+                hasDelays && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                        ? Optional.of(new Jobs(clients, "reminders", Setup.REPLICAS))
+                        : Optional.empty();
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
@@ -97,6 +102,7 @@ final class Simulation {
         topics.forEach(this::writeAndDrain);
         partitions.forEach(RecordClients::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
+        jobs.ifPresent(Jobs::check);
         convergence.await();
         NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));

@@ -1,0 +1,269 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * A topic of records, some of them delayed, with a group and a reader. It checks that an entry's
+ * offset never changes, that no entry is delivered early, and that neither the group nor the reader
+ * skips an entry unless an operator has given it up.
+ */
+final class Jobs {
+    private static final String GROUP = "workers";
+    private static final int DELAY_MILLIS_MAX = 6_000;
+    private static final int DRAIN_MILLIS_MAX = 60_000;
+
+    private final Clients clients;
+    private final Timeline time;
+    private final String topic;
+
+    /** All of these identify a record by its value. */
+    private final Map<String, Integer> acknowledgedIn = new LinkedHashMap<>();
+
+    private final Map<String, Long> offsets = new HashMap<>();
+    private final Set<String> worked = new HashSet<>();
+    private final Set<String> followed = new HashSet<>();
+
+    /**
+     * The losses that were ever recorded, by segment. A restored segment no longer shows its own.
+     */
+    private final Map<Integer, Loss> losses = new HashMap<>();
+
+    private CursorPosition tail = CursorPosition.START;
+    private int appended;
+
+    Jobs(Clients clients, String topic, int replicas) {
+        this.clients = clients;
+        this.time = clients.time;
+        this.topic = topic;
+        clients.insist(new Command.Register(topic));
+        clients.insist(new Command.Replicas(topic, replicas));
+        clients.insist(new GroupCommand.Set(topic, GROUP, 1, 0, 0, topic + "-dead"));
+        clients.cluster.consensus.whenApplied(command -> noteLosses());
+        clients.repeat(300, this::append);
+        clients.repeat(700, this::work);
+        clients.repeat(time.oneOf(List.of(400, 4_000)), this::follow);
+        clients.repeat(6_000, () -> clients.connect().send(new Command.Roll(topic)));
+    }
+
+    private void noteLosses() {
+        for (SegmentMetadata segment : metadata().segments()) {
+            if (segment.loss() != Loss.NONE) {
+                losses.put(segment.number(), segment.loss());
+            }
+        }
+    }
+
+    private Future<Reply> append() {
+        String value = "job-" + appended++;
+        TopicRecord plain = TopicRecord.of(Buffer.buffer(value));
+        TopicRecord record =
+                time.chance(0.4)
+                        ? plain.withNotBefore(
+                                Instant.ofEpochMilli(
+                                        nowMillis() + time.between(1, DELAY_MILLIS_MAX)))
+                        : plain;
+        return clients.connect()
+                .send(
+                        new RecordCommand.Append(
+                                topic, 0, 0, 0, List.of(RecordFormat.encode(record))))
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Place place) {
+                                acknowledgedIn.put(value, place.segment());
+                            }
+                        });
+    }
+
+    private Future<?> work() {
+        var take =
+                new GroupCommand.Take(
+                        topic,
+                        GROUP,
+                        time.between(1, 8),
+                        1 << 16,
+                        1_000,
+                        time.chance(0.3) ? 200 : 0);
+        return clients.connect()
+                .send(new GroupCommand.TakeRecords(take))
+                .compose(
+                        reply ->
+                                reply instanceof Reply.Entries some
+                                        ? finish(some.entries())
+                                        : Future.succeededFuture(reply));
+    }
+
+    /** A dropped entry has to be delivered again, so it does not count yet. */
+    private Future<Reply> finish(List<Buffer> taken) {
+        boolean isDropped = time.chance(0.1);
+        for (Buffer entry : taken) {
+            StoredRecord stored = StoredRecord.decode(Receipt.payloadOf(entry));
+            String value = note(stored);
+            long earlyMillis = stored.record().notBeforeMillis() - nowMillis();
+            // Each failover may round the remaining delay down to whole milliseconds.
+            expect(
+                    earlyMillis <= 10 || hadWrongClock(),
+                    () -> "%s was delivered %d ms early".formatted(value, earlyMillis));
+            if (!isDropped) {
+                worked.add(value);
+            }
+        }
+        return isDropped
+                ? Future.succeededFuture(Reply.ok())
+                : clients.connect()
+                        .send(
+                                new GroupCommand.Acknowledge(
+                                        topic, GROUP, taken.stream().map(Receipt::of).toList()));
+    }
+
+    private Future<Reply> follow() {
+        return clients.connect()
+                .send(readFrom(tail))
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Batch batch) {
+                                batch.entries()
+                                        .forEach(
+                                                entry ->
+                                                        followed.add(
+                                                                note(StoredRecord.decode(entry))));
+                                tail = new CursorPosition(batch.nextSegment(), batch.nextOffset());
+                            }
+                        });
+    }
+
+    private RecordCommand.Read readFrom(CursorPosition place) {
+        return new RecordCommand.Read(topic, place.segment(), place.offset(), 1 << 20);
+    }
+
+    private String note(StoredRecord stored) {
+        String value = stored.record().payload().toString();
+        if (stored.topicOffset() != StoredRecord.NO_OFFSET) {
+            Long before = offsets.put(value, stored.topicOffset());
+            expect(
+                    before == null || before == stored.topicOffset(),
+                    () ->
+                            "the offset of %s has changed from %d to %d"
+                                    .formatted(value, before, stored.topicOffset()));
+        }
+        return value;
+    }
+
+    /** After all faults: uses the topic in every way, and compares it with what the clients saw. */
+    void check() {
+        Reply last = clients.await(append());
+        expect(last instanceof Reply.Place, () -> "an append fails with " + last);
+        clients.insist(new RecordCommand.Offsets(topic));
+        long postponed = drainGroup();
+        for (CursorPosition from = null; !tail.equals(from); ) {
+            from = tail;
+            clients.insist(readFrom(tail));
+            clients.await(follow());
+        }
+        Reply got = clients.insist(new Command.GetBatch(topic, 2_000, 1 << 20));
+        expect(got instanceof Reply.Entries, () -> "GET finds nothing");
+
+        noteLosses();
+        Map<String, Integer> existing = readAll();
+        acknowledgedIn.forEach(
+                (value, segment) ->
+                        expect(
+                                existing.containsKey(value) || losses.containsKey(segment),
+                                () -> value + " is lost, although nobody gave it up"));
+        List<String> due =
+                existing.keySet().stream()
+                        .filter(
+                                value ->
+                                        Set.of(Loss.NONE, Loss.TAIL)
+                                                .contains(
+                                                        losses.getOrDefault(
+                                                                existing.get(value), Loss.NONE)))
+                        .toList();
+        List<String> unread = due.stream().filter(value -> !followed.contains(value)).toList();
+        expect(unread.isEmpty(), () -> "the reader has skipped " + unread);
+        List<String> unworked = due.stream().filter(value -> !worked.contains(value)).toList();
+        expect(unworked.size() <= postponed, () -> "the group has skipped " + unworked);
+    }
+
+    /** Returns the number of records that wait for a clock that is behind. */
+    private long drainGroup() {
+        time.runFor(DELAY_MILLIS_MAX);
+        long end = time.millis() + DRAIN_MILLIS_MAX;
+        while (true) {
+            var state =
+                    new JsonObject(
+                            ((Reply.Json) clients.insist(new GroupCommand.State(topic, GROUP)))
+                                    .text());
+            long postponed = hadWrongClock() ? state.getLong("delayed") : 0;
+            if (state.getLong("waiting") + state.getLong("taken") + state.getLong("overdue")
+                    == postponed) {
+                return postponed;
+            }
+            if (time.millis() > end) {
+                throw new AssertionError(
+                        "the group of %s does not drain: %s".formatted(topic, state));
+            }
+            clients.await(work());
+            time.runFor(100);
+        }
+    }
+
+    /** Returns the segment of each record. */
+    private Map<String, Integer> readAll() {
+        Map<String, Integer> segments = new LinkedHashMap<>();
+        for (CursorPosition from = CursorPosition.START; ; ) {
+            var batch = (Reply.Batch) clients.insist(readFrom(from));
+            for (Buffer entry : batch.entries()) {
+                StoredRecord stored = StoredRecord.decode(entry);
+                expect(
+                        stored.topicOffset() != StoredRecord.NO_OFFSET,
+                        () -> stored + " has no offset");
+                segments.put(note(stored), batch.nextSegment());
+            }
+            var next = new CursorPosition(batch.nextSegment(), batch.nextOffset());
+            if (next.equals(from)) {
+                return segments;
+            }
+            from = next;
+        }
+    }
+
+    private boolean hadWrongClock() {
+        return clients.cluster.machines.stream().anyMatch(Machine::hadWrongClock);
+    }
+
+    private long nowMillis() {
+        return NodeProcess.START_MILLIS + time.millis();
+    }
+
+    private TopicMetadata metadata() {
+        return clients.cluster.consensus.state().topic(topic).orElseThrow();
+    }
+
+    private void expect(boolean isKept, Supplier<String> otherwise) {
+        if (!isKept) {
+            time.fail(topic + ": " + otherwise.get());
+        }
+    }
+}

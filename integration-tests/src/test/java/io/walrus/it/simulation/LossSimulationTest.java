@@ -1,0 +1,87 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.protocol.LossCommand;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Destroys more than the replicas cover while clients work. Whether or not the data returns, one
+ * command must bring the topics back into use, and {@link Jobs} judges what the clients saw.
+ */
+final class LossSimulationTest {
+    private static final int SEEDS =
+            Integer.getInteger(
+                    "walrus.lossSeeds", Boolean.getBoolean("walrus.thorough") ? 2_000 : 20);
+
+    static LongStream seeds() {
+        Long only = Long.getLong("walrus.seed");
+        return only == null ? LongStream.range(0, SEEDS) : LongStream.of(only);
+    }
+
+    @ParameterizedTest(name = "-Dwalrus.seed={0}")
+    @MethodSource("seeds")
+    void offsetsStayAndOnlyWhatWasGivenUpIsSkipped(long seed) {
+        Optional<Consumer<String>> trace =
+                Long.getLong("walrus.seed") == null
+                        ? Optional.empty()
+                        : Optional.of(System.out::println);
+        var time = new Timeline(seed, trace);
+        Script.run(time, time.oneOf(List.of(3, 3, 5)), script -> run(time, script));
+    }
+
+    private static void run(Timeline time, Script script) {
+        Clients clients = script.clients;
+        if (time.chance(0.5)) {
+            script.cluster.consensus.useFeatureLevel(FeatureLevel.BATCHES);
+        }
+        List<Jobs> topics = List.of(new Jobs(clients, "single", 1), new Jobs(clients, "triple", 3));
+        var faults = new LossFaults(clients);
+        for (int left = time.between(1, 3); left > 0; left--) {
+            time.runFor(time.between(500, 5_000));
+            lose(time, script.cluster, faults);
+            if (time.chance(0.3)) {
+                time.runFor(time.between(0, 3_000));
+                faults.acceptLoss(time.oneOf(List.of("single", "triple", LossCommand.ALL)));
+            }
+        }
+        time.runFor(5_000);
+        clients.stop();
+        time.runUntil(clients::isIdle, 60_000);
+
+        faults.acceptLoss(LossCommand.ALL);
+
+        new Convergence(script.cluster).await();
+        topics.forEach(Jobs::check);
+        NodeHealthCheck.awaitHealthy(script.cluster);
+    }
+
+    private static void lose(Timeline time, Cluster cluster, LossFaults faults) {
+        Machine machine = cluster.anyMachine();
+        switch (time.between(1, 4)) {
+            case 1 -> {
+                Machine neighbour = cluster.machine(machine.id % cluster.machines.size() + 1);
+                faults.replaceDisks(
+                        cluster.machines.size() == 5
+                                ? List.of(machine, neighbour)
+                                : List.of(machine));
+            }
+            case 2 -> {
+                Machine.Backup copy = faults.copyOf(machine);
+                faults.replaceDisks(List.of(machine));
+                time.runFor(time.between(0, 6_000));
+                faults.putBack(machine, copy);
+            }
+            case 3 -> {
+                faults.removeByForce(machine);
+                time.runFor(time.between(0, 4_000));
+                faults.rejoin(machine);
+            }
+            default -> faults.recover(machine, time.oneOf(List.of(LossFaults.Joining.values())));
+        }
+    }
+}
