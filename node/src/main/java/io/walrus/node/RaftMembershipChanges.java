@@ -104,7 +104,7 @@ final class RaftMembershipChanges implements MembershipChanges {
      * lives; fails when that takes too long, and goes on.
      */
     Future<Void> transferLeadership(long millisMax) {
-        return ours(metadata.drain())
+        return ours(plane.drain())
                 .compose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX))
                 .timeout(AGREED_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .otherwiseEmpty()
@@ -149,8 +149,7 @@ final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public Future<Reply> undrain() {
-        plane.endTransfer();
-        return ours(metadata.undrain())
+        return ours(plane.undrain())
                 .timeout(UNDRAIN_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .map(agreed -> Reply.ok())
                 .otherwise(RaftMembershipChanges::notAgreed);

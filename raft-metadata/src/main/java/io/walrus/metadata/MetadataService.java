@@ -1,5 +1,6 @@
 package io.walrus.metadata;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -46,6 +47,25 @@ public interface MetadataService {
      * the calls.
      */
     Subscription onChange(Consumer<ViewChange> listener);
+
+    /**
+     * Stops new segments from being assigned to this node until {@link #undrain()} is called or the
+     * node restarts. The request is retried until the cluster commits it. When the stage completes,
+     * {@link #view()} includes every segment assigned to this node. The stage fails if {@link
+     * #undrain()} is called first, or if this service is not a member of a cluster, which is the
+     * default. It never completes if the member is closed first.
+     */
+    default CompletionStage<Void> drain() {
+        return CompletableFuture.failedStage(new IllegalStateException("not in a cluster"));
+    }
+
+    /**
+     * Allows new segments to be assigned to this node again. The stage completes and fails as
+     * described for {@link #drain()}.
+     */
+    default CompletionStage<Void> undrain() {
+        return CompletableFuture.failedStage(new IllegalStateException("not in a cluster"));
+    }
 
     /**
      * A registered listener. {@link #close()} unregisters it, does not block, and is idempotent.

@@ -39,7 +39,7 @@ final class ModuleMap {
             metadata.raft.storage   : metadata metadata.codec metadata.raft
             metadata.raft.replication : metadata metadata.codec metadata.raft metadata.raft.storage metadata.raft.transport
             metadata.raft.lease     : metadata metadata.codec metadata.lease metadata.raft metadata.raft.storage metadata.raft.replication metadata.raft.transport
-            metadata.raft.membership : metadata metadata.codec metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease
+            metadata.raft.membership : metadata metadata.lease metadata.codec metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease
             metadata.raft.lifecycle : metadata metadata.raft.classpath metadata.codec metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership
             metadata.raft.RaftMetadata : metadata metadata.raft.classpath metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
             metadata.raft.PortRpcFactory : metadata.raft.transport

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The leader of the metadata on a disk that becomes full: the others continue without it, it goes
+ * The leader of the metadata on a disk that fills or hangs: the others continue without it, it goes
  * on answering, and it recovers when there is space. Needs root for a disk of its own.
  */
 @Tag("exhaustive")
@@ -70,6 +70,8 @@ class FullDiskTest {
 
             disk.fill();
             untilAllAreRefusedForRoom(cluster, here);
+            await().atMost(WAIT).until(() -> leaderOf(cluster, here) != FULL);
+            untilOk(cluster, WELL, "PUT " + here + " elsewhere");
             int commits = commitUntil(cluster, elsewhere, "No space left for the Raft log");
             await().atMost(WAIT).until(() -> commit(cluster, elsewhere, commits + 1).equals("OK"));
             untilOk(cluster, WELL, "PUT " + elsewhere + " meanwhile");
@@ -88,6 +90,51 @@ class FullDiskTest {
             assertThat(cluster.isRunning(FULL)).isTrue();
             cluster.passed();
         }
+    }
+
+    /** The disk holds the Raft log too, so the node cannot even see its own handover. */
+    @Test
+    void memberWhoseDiskHangsLosesItsTopicsAndTheMetadataUntilTheDiskAnswers() throws IOException {
+        requireDisks();
+        try (LoopDisk disk = LoopDisk.of("ext4", dir, DISK_MEGABYTES);
+                FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of(), Map.of(FULL, disk))) {
+            String here = topicLedBy(cluster, FULL);
+            untilOk(cluster, FULL, "PUT " + here + " before");
+            untilOk(cluster, FULL, "ROLL " + here);
+            String open = topicLedBy(cluster, FULL, "open");
+            untilOk(cluster, FULL, "PUT " + open + " before");
+
+            disk.freeze();
+            try {
+                untilOk(cluster, WELL, "REGISTER during");
+                untilOk(cluster, WELL, "PUT " + open + " meanwhile");
+                assertThat(leaderOf(cluster, open)).isNotEqualTo(FULL);
+                await().atMost(WAIT)
+                        .until(
+                                () ->
+                                        metrics(cluster, WELL).getValue("current_leader")
+                                                        instanceof Integer leader
+                                                && leader != FULL);
+                await().atMost(WAIT)
+                        .until(
+                                () ->
+                                        "disk_hangs"
+                                                .equals(
+                                                        metrics(cluster, FULL)
+                                                                .getString("write_fault")));
+                assertThat(cluster.ask(WELL, "FETCH " + here + " 1 0")).endsWith(" before");
+            } finally {
+                disk.thaw();
+            }
+
+            untilOk(cluster, FULL, "PUT " + topicLedBy(cluster, FULL, "after") + " after");
+            assertThat(cluster.ask(FULL, "FETCH " + open + " 1 0")).endsWith(" before");
+            cluster.passed();
+        }
+    }
+
+    private static JsonObject metrics(FaultyCluster cluster, int node) throws IOException {
+        return new JsonObject(cluster.ask(node, "METRICS"));
     }
 
     /** It is a replica of what another node leads, and refuses entries until there is space. */
@@ -216,15 +263,19 @@ class FullDiskTest {
 
     /** Leaders rotate over the nodes that are alive. */
     private static String topicLedBy(FaultyCluster cluster, int node) {
+        return topicLedBy(cluster, node, "led-by-" + node);
+    }
+
+    private static String topicLedBy(FaultyCluster cluster, int node, String prefix) {
         var number = new AtomicInteger();
         await().atMost(WAIT)
                 .until(
                         () -> {
-                            String topic = "led-by-" + node + "-" + number.incrementAndGet();
+                            String topic = prefix + "-" + number.incrementAndGet();
                             untilOk(cluster, WELL, "REGISTER " + topic);
                             return leaderOf(cluster, topic) == node;
                         });
-        return "led-by-" + node + "-" + number.get();
+        return prefix + "-" + number.get();
     }
 
     private static int leaderOf(FaultyCluster cluster, String topic) throws IOException {

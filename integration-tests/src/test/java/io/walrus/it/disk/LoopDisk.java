@@ -118,6 +118,15 @@ public final class LoopDisk implements AutoCloseable {
         return mount.resolve("ballast");
     }
 
+    /** Makes every write wait until {@link #thaw}. A process that waits cannot be killed. */
+    public void freeze() throws IOException {
+        run("fsfreeze", "--freeze", mount.toString());
+    }
+
+    public void thaw() throws IOException {
+        run("fsfreeze", "--unfreeze", mount.toString());
+    }
+
     void remountReadOnly() throws IOException {
         run("mount", "-o", "remount,ro", mount.toString());
     }

@@ -172,7 +172,10 @@ final class Consensus {
 
     private boolean votes(Member member) {
         NodeMetadata registered = state().nodes().get(member.process.id);
-        return member.process.isRunning() && registered != null && member.continues(registered);
+        return member.process.isRunning()
+                && !member.isLogStuck()
+                && registered != null
+                && member.continues(registered);
     }
 
     private Optional<Term> termOf(Member leader) {
@@ -268,13 +271,15 @@ final class Consensus {
     /** The leader's answer to a heartbeat. */
     record Renewal(boolean isGranted, long version, SortedSet<Integer> live) {}
 
-    Optional<Renewal> renew(Member leader, LeaseHolder holder) {
+    Optional<Renewal> renew(Member leader, LeaseHolder holder, boolean wantsLease) {
         return confirmedTermOf(leader)
                 .map(
                         now -> {
                             long nanos = leader.process.nanoTime();
                             boolean isGranted =
-                                    new Replica(holder.nodeId(), holder.storeId()).isIn(state())
+                                    wantsLease
+                                            && new Replica(holder.nodeId(), holder.storeId())
+                                                    .isIn(state())
                                             && now.leases().grant(holder.nodeId(), nanos);
                             return new Renewal(
                                     isGranted,

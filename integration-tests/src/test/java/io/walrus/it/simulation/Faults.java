@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Injects faults at random. Crashes, pauses, partitions, delays, full disks and wrong clocks hit
+ * Injects faults at random. Crashes, pauses, partitions, delays, disk faults and wrong clocks hit
  * any number of nodes at once. Faults that destroy data stay within the run's {@link Setup.Risk}.
  */
 final class Faults {
@@ -33,6 +33,7 @@ final class Faults {
         this.time = cluster.time;
         this.bad = cluster.anyMachine();
         this.membership = new MembershipFaults(cluster, this::later);
+        var disks = new DiskFaults(cluster, this::later);
         // Each run has only some kinds of fault, so that rare combinations get their turn.
         List<Runnable> harmless =
                 List.of(
@@ -43,9 +44,12 @@ final class Faults {
                         this::cutLink,
                         this::slowLinks,
                         this::swapAddresses,
-                        this::fillDisk,
+                        disks::fill,
                         this::setClock);
         harmless.stream().filter(fault -> time.chance(0.6)).forEach(choices::add);
+        List<Runnable> rare =
+                List.of(disks::failSync, disks::hang, () -> whenCalm(disks::checkOnlyWritersLead));
+        rare.stream().filter(fault -> time.chance(0.3)).forEach(choices::add);
         choices.addAll(
                 switch (cluster.setup.risk()) {
                     case NONE -> List.<Runnable>of(this::crash);
@@ -81,12 +85,9 @@ final class Faults {
         period++;
         cluster.network.heal();
         for (Machine machine : cluster.machines) {
-            machine.disk().heal();
-            machine.setCapacity(Machine.CAPACITY_BYTES);
+            DiskFaults.repair(machine);
             machine.running().ifPresent(node -> node.process().resume());
-            if (machine.running()
-                    .filter(node -> node.store().stats().failed() || membership.isLeaving(node))
-                    .isPresent()) {
+            if (machine.running().filter(membership::isLeaving).isPresent()) {
                 machine.kill();
             }
             machine.start();
@@ -183,19 +184,6 @@ final class Faults {
         later(5_000, () -> cluster.machines.forEach(to -> cluster.network.slow(from, to.id, 0)));
     }
 
-    private void fillDisk() {
-        Machine machine = cluster.anyMachine();
-        time.note("FAULT: the disk of node " + machine.id + " fills up");
-        machine.disk().leaveRoom(time.oneOf(List.of(0, 1 << 10, 16 << 10)));
-        machine.setCapacity(1 << 10);
-        later(
-                8_000,
-                () -> {
-                    machine.disk().heal();
-                    machine.setCapacity(Machine.CAPACITY_BYTES);
-                });
-    }
-
     private void setClock() {
         Machine machine = cluster.anyMachine();
         long millis = time.between(-10_000, 10_000) * (time.chance(0.5) ? 1L : 3_000_000L);
@@ -250,10 +238,14 @@ final class Faults {
      * knowing. That is one failure, and the promises cover it only while the other replicas are up.
      */
     private void calm(Runnable damage) {
+        whenCalm(damage);
+        time.runFor(CALM_MILLIS);
+    }
+
+    private void whenCalm(Runnable step) {
         heal();
         time.runFor(CALM_MILLIS);
-        damage.run();
-        time.runFor(CALM_MILLIS);
+        step.run();
     }
 
     private void damage(Predicate<Path> which, boolean truncates) {

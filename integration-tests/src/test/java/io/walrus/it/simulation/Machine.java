@@ -81,6 +81,10 @@ final class Machine {
                 0);
     }
 
+    void note(String what) {
+        time.note("node " + id + ": " + what);
+    }
+
     void setClockError(long millis) {
         clockErrorMillis = millis;
         hadWrongClock = true;

@@ -12,6 +12,8 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Standstill;
+import io.walrus.metadata.raft.membership.DrainRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +41,15 @@ final class Member implements MetadataService {
     private final Network network;
     private final List<Consumer<ViewChange>> listeners = new ArrayList<>();
     private ClusterMetadata view = ClusterMetadata.EMPTY;
+    private final DrainRequest drainRequest;
+    private final Standstill standstill = new Standstill();
+
+    /**
+     * The newest version that this member has heard of. Its view lacks it while its log is stuck.
+     */
+    private long committedVersion;
+
+    private boolean isLogStuck;
     private long announcedVersion;
     private long proposals;
     private long leaseDeadlineNanos;
@@ -57,6 +68,12 @@ final class Member implements MetadataService {
         this.network = network;
         this.leaseDeadlineNanos = process.nanoTime();
         this.proposals = boots.current() << 32;
+        this.drainRequest =
+                new DrainRequest(
+                        holder,
+                        this::view,
+                        process::handOff,
+                        command -> propose(command).toCompletableFuture());
     }
 
     /** Whether this run continues the registered one, and is not an old copy or another store. */
@@ -69,7 +86,32 @@ final class Member implements MetadataService {
     }
 
     Set<Integer> live() {
-        return live;
+        if (view.draining().isEmpty()) {
+            return live;
+        }
+        var undrained = new TreeSet<>(live);
+        undrained.removeAll(view.draining());
+        return undrained;
+    }
+
+    @Override
+    public CompletionStage<Void> drain() {
+        return drainRequest.drain();
+    }
+
+    @Override
+    public CompletionStage<Void> undrain() {
+        return drainRequest.undrain();
+    }
+
+    /** While its Raft log cannot be written, a member neither votes nor learns of any change. */
+    void setLogStuck(boolean isStuck) {
+        isLogStuck = isStuck;
+        process.run(() -> advance(committedVersion));
+    }
+
+    boolean isLogStuck() {
+        return isLogStuck;
     }
 
     @Override
@@ -79,7 +121,8 @@ final class Member implements MetadataService {
 
     /** The view changes at once, and listeners hear of it a moment later. */
     void advance(long version) {
-        if (version > view.version()) {
+        committedVersion = Math.max(committedVersion, version);
+        if (version > view.version() && !isLogStuck) {
             view = consensus.state(version);
             process.handOff(this::announce);
         }
@@ -144,6 +187,9 @@ final class Member implements MetadataService {
     private void answered(Outcome outcome, CompletableFuture<Outcome> result) {
         if (outcome instanceof Outcome.Applied applied) {
             advance(applied.version());
+            if (view.version() < applied.version()) {
+                return;
+            }
         }
         process.handOff(() -> result.complete(outcome));
     }
@@ -166,7 +212,9 @@ final class Member implements MetadataService {
                                                                 process,
                                                                 () -> {
                                                                     advance(version);
-                                                                    result.complete(true);
+                                                                    result.complete(
+                                                                            view.version()
+                                                                                    >= version);
                                                                 }))),
                 true);
         process.schedule(PROPOSAL_MILLIS, () -> result.complete(false));
@@ -198,7 +246,9 @@ final class Member implements MetadataService {
      * The lease counts from now, and only once the view has what the leader had when it granted it.
      */
     void sendHeartbeat() {
+        drainRequest.tick();
         long deadlineNanos = Consensus.TERMS.holderDeadlineNanos(process.nanoTime());
+        boolean wantsLease = !standstill.tick(view.version(), committedVersion);
         consensus
                 .leader()
                 .ifPresent(
@@ -206,30 +256,27 @@ final class Member implements MetadataService {
                                 network.send(
                                         process,
                                         leader.process,
-                                        () ->
-                                                consensus
-                                                        .renew(leader, holder)
-                                                        .ifPresent(
-                                                                renewal ->
-                                                                        network.send(
-                                                                                leader.process,
-                                                                                process,
-                                                                                () -> {
-                                                                                    advance(
-                                                                                            renewal
-                                                                                                    .version());
-                                                                                    live =
-                                                                                            renewal
-                                                                                                    .live();
-                                                                                    if (renewal
-                                                                                                    .isGranted()
-                                                                                            && LeaseTerms
-                                                                                                    .isReached(
-                                                                                                            leaseDeadlineNanos,
-                                                                                                            deadlineNanos)) {
-                                                                                        leaseDeadlineNanos =
-                                                                                                deadlineNanos;
-                                                                                    }
-                                                                                }))));
+                                        () -> answerHeartbeat(leader, wantsLease, deadlineNanos)));
+    }
+
+    private void answerHeartbeat(Member leader, boolean wantsLease, long deadlineNanos) {
+        consensus
+                .renew(leader, holder, wantsLease)
+                .ifPresent(
+                        renewal ->
+                                network.send(
+                                        leader.process,
+                                        process,
+                                        () -> renewed(renewal, deadlineNanos)));
+    }
+
+    private void renewed(Consensus.Renewal renewal, long deadlineNanos) {
+        advance(renewal.version());
+        live = renewal.live();
+        if (renewal.isGranted()
+                && view.version() >= renewal.version()
+                && LeaseTerms.isReached(leaseDeadlineNanos, deadlineNanos)) {
+            leaseDeadlineNanos = deadlineNanos;
+        }
     }
 }

@@ -44,10 +44,8 @@ final class MembershipFaults {
                         node -> {
                             time.note("FAULT: node " + node.id() + " leaves");
                             LeaseHolder self = node.member().holder;
-                            node.member()
-                                    .propose(
-                                            new MetadataCommand.DrainNode(
-                                                    self.nodeId(), self.storeId(), self.boot()))
+                            node.plane()
+                                    .drain()
                                     .thenCompose(drained -> node.plane().transferLeadership())
                                     .thenCompose(transferred -> node.plane().copyToOthers())
                                     .thenRun(

@@ -55,6 +55,8 @@ final class Node {
     private @Nullable Wal wal;
     private final List<Runnable> resets = new ArrayList<>();
     private final SortedMap<Long, Unanswered> unanswered = new TreeMap<>();
+    private final List<Runnable> waitingForDisk = new ArrayList<>();
+    private boolean diskHangs;
     private long requests;
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
     private @Nullable DataPlane plane;
@@ -90,7 +92,7 @@ final class Node {
                         full -> plane().rollOver(full),
                         StorageObserver.NONE,
                         process);
-        store.open(process::handOff, log -> open(log, disk));
+        store.open(work -> process.handOff(() -> onDisk(work)), log -> open(log, disk));
     }
 
     private Wal open(WalOptions log, SimulatedDisk disk) {
@@ -110,6 +112,23 @@ final class Node {
         }
     }
 
+    /** While the disk hangs, so do the threads of the log and all storage workers. */
+    void setDiskHangs(boolean hangs) {
+        diskHangs = hangs;
+        if (!hangs) {
+            waitingForDisk.forEach(work -> process.handOff(() -> onDisk(work)));
+            waitingForDisk.clear();
+        }
+    }
+
+    private void onDisk(Runnable work) {
+        if (diskHangs) {
+            waitingForDisk.add(work);
+        } else {
+            work.run();
+        }
+    }
+
     /** Smaller files save the time that it takes to fill them with zeros. */
     private WalOptions scaledDown(WalOptions log) {
         return log.fileBytes(64 << 10)
@@ -122,7 +141,7 @@ final class Node {
     private final class EngineTasks implements SimulatedWal.Tasks {
         @Override
         public void schedule(long delayNanos, Runnable work) {
-            process.afterNanos(delayNanos + cluster.time.jitter(SYNC_NANOS), work);
+            process.afterNanos(delayNanos + cluster.time.jitter(SYNC_NANOS), () -> onDisk(work));
         }
 
         @Override

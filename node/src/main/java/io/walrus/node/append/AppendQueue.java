@@ -13,7 +13,9 @@ import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -77,6 +79,12 @@ final class AppendQueue {
     private Route currentRoute;
     private int inFlight;
 
+    /** Those of the appends in flight that were given to this node's log, oldest first. */
+    private final Deque<PendingAppend> local = new ArrayDeque<>();
+
+    /** How many appends were abandoned and are still in the log's hands. No more follow them. */
+    private int abandoned;
+
     /** An append of the current pipeline was refused. */
     private boolean hasRefused;
 
@@ -119,7 +127,7 @@ final class AppendQueue {
 
     /** Closes the queue if it is empty and nothing is in flight; returns whether it did. */
     synchronized boolean close() {
-        closed = waiting.isEmpty() && inFlight == 0;
+        closed = waiting.isEmpty() && inFlight == 0 && abandoned == 0;
         return closed;
     }
 
@@ -166,6 +174,31 @@ final class AppendQueue {
         late.forEach(append -> append.fail(NoLeaderFailure.of(append.request(), routing.route())));
     }
 
+    /**
+     * Stops waiting for this node's log on behalf of the appends that are past their deadline, so
+     * that their senders get an answer and later appends reach the next leader.
+     */
+    void abandonLate(String why) {
+        var late = new ArrayList<PendingAppend>();
+        synchronized (this) {
+            while (!local.isEmpty() && isLate(local.getFirst())) {
+                late.add(local.removeFirst());
+                abandoned++;
+            }
+        }
+        late.forEach(append -> settle(append, new Unknown(why)));
+    }
+
+    /** Returns false if the append was abandoned, and so has its answer already. */
+    private synchronized boolean endLocal(PendingAppend append) {
+        boolean isAwaited = local.remove(append);
+        if (!isAwaited && --abandoned == 0 && local.isEmpty()) {
+            // The log may have refused it, which ends its pipeline.
+            pipeline = new AppendPipeline();
+        }
+        return isAwaited;
+    }
+
     private boolean isLate(PendingAppend append) {
         return append.deadlineNanos() - clockNanos.getAsLong() <= 0;
     }
@@ -184,6 +217,7 @@ final class AppendQueue {
             return () -> append.fail(refusal);
         }
         if (!isOpen(append.request(), now)
+                || abandoned > 0 && now instanceof Route.Local
                 || inFlight > 0 && (hasRefused || !now.equals(currentRoute))) {
             keep(append);
             return now instanceof Route.Opening opening
@@ -201,13 +235,18 @@ final class AppendQueue {
         }
         currentRoute = now;
         inFlight++;
-        if (now instanceof Route.Local local) {
+        if (now instanceof Route.Local here) {
+            local.add(append);
             return routing.appendLocally(
-                    local.segment(),
+                    here.segment(),
                     append.request(),
                     ((Admission.Granted) admission).earlier(),
                     pipeline,
-                    outcome -> settle(append, outcome));
+                    outcome -> {
+                        if (endLocal(append)) {
+                            settle(append, outcome);
+                        }
+                    });
         }
         var leader = (Route.Remote) now;
         routing.forward(leader, append.request(), answer -> settle(append, leader, answer));

@@ -78,6 +78,10 @@ final class AppendQueues {
         return !waiting.isEmpty();
     }
 
+    void abandonLate(String why) {
+        byTopic.values().forEach(queue -> queue.abandonLate(why));
+    }
+
     boolean hasWaiting(String topic) {
         AppendQueue queue = byTopic.get(topic);
         return queue != null && queue.hasWaiting();

@@ -18,6 +18,7 @@ import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
@@ -49,6 +50,7 @@ public final class AppendRouter {
     private final AppendQueues forOneSegment;
     private final List<AppendQueues> all;
     private final Ticker ticker = new Ticker(this::tick);
+    private final Ticker hangTicker = new Ticker(this::abandonIfDiskHangs);
 
     /** Deleted topics whose queues were still in use. */
     private final Set<String> deleted = ConcurrentHashMap.newKeySet();
@@ -81,6 +83,7 @@ public final class AppendRouter {
         this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
         this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
         this.all = List.of(fromNodes, fromClients, forOneSegment);
+        store.disk().onChange(hangTicker::request);
     }
 
     /**
@@ -119,6 +122,24 @@ public final class AppendRouter {
                             .formatted(request.count(), request.first().sequence()));
         }
         return level.admit();
+    }
+
+    /**
+     * Runs while this node's disk hangs, and answers the appends that have waited too long for it.
+     */
+    public Ticker hangTicker() {
+        return hangTicker;
+    }
+
+    private boolean abandonIfDiskHangs() {
+        boolean hangs = store.writeFault().equals(Optional.of(WriteFault.DISK_HANGS));
+        if (hangs) {
+            String why =
+                    "the disk of node %d does not respond, so the entries may or may not be stored"
+                            .formatted(self.nodeId());
+            all.forEach(queues -> queues.abandonLate(why));
+        }
+        return hangs;
     }
 
     /** Tries again what waits for a leader. */

@@ -49,7 +49,10 @@ public final class NodeSurvey {
     private final ClusterClock clock;
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
-    private final Map<Integer, WriteFault> otherFaults = new ConcurrentHashMap<>();
+
+    /** The other nodes that have answered the last request, each with its fault if it has one. */
+    private final Map<Integer, Optional<WriteFault>> others = new ConcurrentHashMap<>();
+
     private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
     private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
@@ -130,9 +133,17 @@ public final class NodeSurvey {
      * answer. Earlier releases report only a full disk.
      */
     public SortedMap<Integer, WriteFault> writeFaults() {
-        var faults = new TreeMap<>(otherFaults);
+        var faults = new TreeMap<Integer, WriteFault>();
+        others.forEach((node, fault) -> fault.ifPresent(found -> faults.put(node, found)));
         store.writeFault().ifPresent(fault -> faults.put(self, fault));
         return faults;
+    }
+
+    /** Returns the other live nodes that answer, each with its fault if it has one. */
+    public Map<Integer, Optional<WriteFault>> liveOthers() {
+        var live = new TreeMap<>(others);
+        live.keySet().retainAll(liveNodes.get());
+        return live;
     }
 
     Set<Integer> fullDisks() {
@@ -148,7 +159,7 @@ public final class NodeSurvey {
         Set<Integer> members = metadata.view().nodes().keySet();
         clock.keepOnly(members);
         answered.retainAll(members);
-        otherFaults.keySet().retainAll(members);
+        others.keySet().retainAll(members);
         disks.keySet().retainAll(members);
         askOthers(node -> true);
         measureDisk();
@@ -166,8 +177,12 @@ public final class NodeSurvey {
         // A node that has begun to drain may have done so because it cannot write.
         Predicate<Integer> isNewlyDraining =
                 node -> view.isDraining(node) && !drainingAtLastTick.contains(node);
+        // A node that cannot write needs to know who can take over.
         Predicate<Integer> isDue =
-                node -> (node != self && !answered.contains(node)) || faulty.contains(node);
+                node ->
+                        (node != self && !answered.contains(node))
+                                || faulty.contains(node)
+                                || faulty.contains(self);
         askOthers(isDue.or(isNewlyDraining));
         drainingAtLastTick = view.draining();
         if (fullDisks().contains(self) || !disks.containsKey(self)) {
@@ -206,7 +221,7 @@ public final class NodeSurvey {
                 continue;
             }
             if (!liveNodes.get().contains(id) && !metadata.view().isDraining(id)) {
-                otherFaults.remove(id);
+                others.remove(id);
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
                 peers.metrics(node)
@@ -224,7 +239,7 @@ public final class NodeSurvey {
         long roundTripMillis = clock.monotonicMillis() - sentMillis;
         if (!(reply instanceof Reply.Json json)
                 || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
-            otherFaults.remove(node);
+            others.remove(node);
             return;
         }
         var metrics = new JsonObject(json.text());
@@ -243,13 +258,11 @@ public final class NodeSurvey {
                             metrics.getLong(FREE),
                             metrics.getLong(TOTAL)));
         }
-        faultIn(metrics)
-                .ifPresentOrElse(
-                        fault -> {
-                            otherFaults.put(node, fault);
-                            ticker.request();
-                        },
-                        () -> otherFaults.remove(node));
+        Optional<WriteFault> fault = faultIn(metrics);
+        others.put(node, fault);
+        if (fault.isPresent()) {
+            ticker.request();
+        }
         answered.add(node);
     }
 

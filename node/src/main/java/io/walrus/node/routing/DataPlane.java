@@ -22,6 +22,7 @@ import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
+import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
@@ -57,6 +58,7 @@ public final class DataPlane {
     private final Replication replication;
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
+    private final Drain drain;
     private final Groups groups;
     private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
@@ -159,6 +161,7 @@ public final class DataPlane {
         this.survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+        this.drain = new Drain(metadata, store, transfer, survey::liveOthers, clockNanos);
         this.rebalancer =
                 new Rebalancer(
                         self,
@@ -237,6 +240,7 @@ public final class DataPlane {
                                 reconciler,
                                 rollover,
                                 transfer,
+                                drain,
                                 new RemovedSegments(store, replication, clockNanos),
                                 retention),
                         new Maintenance.Copies(
@@ -311,9 +315,14 @@ public final class DataPlane {
         return transfer.begin();
     }
 
-    /** Ends {@link #transferLeadership}: this node may lead topics again. */
-    public void endTransfer() {
-        transfer.end();
+    /** Keeps new segments away from this node; see {@link Drain#request}. */
+    public CompletionStage<Void> drain() {
+        return drain.request();
+    }
+
+    /** Ends {@link #drain} and {@link #transferLeadership}, unless this node cannot write. */
+    public CompletionStage<Void> undrain() {
+        return drain.undo();
     }
 
     /** Whether this node leads no open segment, by its current metadata. */

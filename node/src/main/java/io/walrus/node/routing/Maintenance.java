@@ -13,6 +13,7 @@ import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.RetentionMonitor;
+import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
@@ -43,6 +44,7 @@ public final class Maintenance {
             SegmentReconciler reconciler,
             Rollover rollover,
             LeadershipTransfer transfer,
+            Drain drain,
             RemovedSegments removed,
             RetentionMonitor retention) {}
 
@@ -127,6 +129,8 @@ public final class Maintenance {
         monitors.add(segments.removed().ticker());
 
         slowTicks.add(segments.retention().surveyTicker());
+        slowTicks.add(segments.drain().ticker());
+        slowTicks.add(requests.appends().hangTicker());
         slowTicks.add(stalls.ticker());
         slowTicks.add(copies.cursors().ticker());
 

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -80,12 +81,25 @@ public final class LeadershipTransfer {
                 done = new CompletableFuture<>();
             }
             mine = done;
+            // Their rollovers are joined again, or replaced if the log has stopped since.
+            remaining.addAll(inFlight);
+            inFlight.clear();
             List<SegmentId> led = ledHere(metadata.view());
             led.stream().filter(isOpenHere).forEach(remaining::add);
             remaining.addAll(led);
         }
         proceed();
         return mine;
+    }
+
+    /** Moves one topic outside of a transfer, unless it or too many others are being moved. */
+    void handOver(SegmentId segment, int successor) {
+        synchronized (this) {
+            if (inFlight.size() >= CONCURRENT_MAX || !inFlight.add(segment)) {
+                return;
+            }
+        }
+        roll(segment, OptionalInt.of(successor));
     }
 
     /** Ends the transfer: this node keeps the topics that it leads from now on. */
@@ -154,7 +168,7 @@ public final class LeadershipTransfer {
         if (completed != null) {
             completed.complete(null);
         }
-        next.forEach(this::roll);
+        next.forEach(segment -> roll(segment, OptionalInt.empty()));
         return CompletableFuture.completedStage(null);
     }
 
@@ -183,8 +197,8 @@ public final class LeadershipTransfer {
         return remaining.isEmpty();
     }
 
-    private void roll(SegmentId segment) {
-        rollover.start(segment)
+    private void roll(SegmentId segment, OptionalInt successor) {
+        rollover.leave(segment, successor)
                 .whenComplete(
                         (rolled, failure) -> {
                             synchronized (this) {

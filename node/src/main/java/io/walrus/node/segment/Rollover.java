@@ -17,6 +17,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
@@ -24,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -121,6 +123,36 @@ public final class Rollover {
     public CompletionStage<Void> handOver(StoredSegment segment, int successor) {
         successors.put(segment.id(), successor);
         return start(segment).whenComplete((done, failure) -> successors.remove(segment.id()));
+    }
+
+    /**
+     * Ends this node's leadership of a segment, even if its log cannot seal it. The replicas then
+     * find the count. A segment without other replicas is sealed when this node can write again,
+     * and its topic continues on the next leader in the meantime.
+     */
+    CompletionStage<Void> leave(SegmentId id, OptionalInt successor) {
+        Optional<StoredSegment> found = StoredSegment.find(metadata.view(), id);
+        Optional<SegmentMetadata> ours = found.flatMap(this::toSeal);
+        if (ours.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        StoredSegment segment = found.get();
+        successor.ifPresent(node -> successors.put(id, node));
+        boolean cannotSeal =
+                store.writeFault().filter(WriteFault::stopsLog).isPresent()
+                        && !isUntouched(segment, ours.get());
+        CompletionStage<Void> left =
+                cannotSeal
+                        ? giveUp(segment, Set.of())
+                        : start(segment)
+                                .exceptionallyCompose(
+                                        failure ->
+                                                isOfStorage(failure)
+                                                                && store.writeFault().isPresent()
+                                                        ? giveUp(segment, Set.of())
+                                                        : CompletableFuture.failedStage(failure));
+        return left.whenComplete(
+                (done, failure) -> successor.ifPresent(node -> successors.remove(id)));
     }
 
     /** Whether too few replicas of a segment are live, although a new one could have enough. */

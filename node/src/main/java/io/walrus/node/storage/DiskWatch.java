@@ -62,9 +62,9 @@ public final class DiskWatch {
         return fault;
     }
 
-    /** The free space at the last answered probe. */
-    public long freeBytes() {
-        return freeBytes;
+    /** Whether the last probe found so much free space that a few writes do not fill it again. */
+    public boolean hasRoomToSpare() {
+        return freeBytes >= 2 * FULL_BELOW_BYTES;
     }
 
     /** Adds a listener that runs after the fault has changed, on any thread. It must not block. */

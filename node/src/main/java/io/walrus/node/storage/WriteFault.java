@@ -35,4 +35,9 @@ public enum WriteFault {
     public String reason() {
         return reason;
     }
+
+    /** Whether the log cannot even seal a segment or store a cursor, as it can on a full disk. */
+    public boolean stopsLog() {
+        return this != DISK_FULL;
+    }
 }

@@ -177,6 +177,38 @@ class AppendQueueTest {
     }
 
     @Test
+    void abandonedAppendIsAnsweredOnceAndHoldsUpOnlyThisNodesLog() {
+        routing.route = new Route.Local(FIRST, 1);
+        submit("a");
+        queue.abandonLate("the disk hangs");
+        assertThat(told).isEmpty();
+        routing.nanos = 10;
+        queue.abandonLate("the disk hangs");
+        submit("b");
+        assertThat(routing.written).containsExactly("a");
+
+        routing.route = new Route.Remote(SECOND, 3);
+        queue.flush();
+        routing.answer("a", new AppendOutcome.Appended(FIRST.id(), 0, 1));
+
+        assertThat(routing.forwarded).hasSize(1);
+        assertThat(told).containsExactly("a UNKNOWN");
+    }
+
+    @Test
+    void appendsAfterAnAbandonedOneGetANewPipeline() {
+        routing.route = new Route.Local(FIRST, 1);
+        submit("a");
+        routing.nanos = 10;
+        queue.abandonLate("the disk hangs");
+        routing.answer("a", new AppendOutcome.NotHere(FIRST.id(), "it is closed"));
+
+        submit("b");
+
+        assertThat(routing.pipelines).hasSize(2).doesNotHaveDuplicates();
+    }
+
+    @Test
     void appendThatNamesItsTopicIsStoredInNoOther() {
         routing.route = new Route.Opening(FIRST);
         submitFor("old", TOPIC.id());

@@ -144,20 +144,12 @@ public final class RaftMetadata implements MetadataService {
         return live;
     }
 
-    /**
-     * Stops new segments from being assigned to this node until {@link #undrain()} is called or the
-     * node restarts. The request is retried until the cluster commits it. When the stage completes,
-     * {@link #view()} includes every segment assigned to this node. The stage fails if {@link
-     * #undrain()} is called first, and never completes if the member is closed first.
-     */
+    @Override
     public CompletionStage<Void> drain() {
         return whileOpen(ClusterMember::drain);
     }
 
-    /**
-     * Allows new segments to be assigned to this node again. The stage completes and fails as
-     * described for {@link #drain()}.
-     */
+    @Override
     public CompletionStage<Void> undrain() {
         return whileOpen(ClusterMember::undrain);
     }

@@ -69,7 +69,7 @@ public final class Heartbeats {
                 new PortMessages.Heartbeat(
                         identity.nodeId(),
                         identity.storeId(),
-                        identity.boots(),
+                        lease.wantsLease() ? identity.boots() : PortMessages.Heartbeat.NO_LEASE,
                         published.view().version(),
                         raftNode.lastLogIndex());
         long sentNanos = options.nanoClock().getAsLong();

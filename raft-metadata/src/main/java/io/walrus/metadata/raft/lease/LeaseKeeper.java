@@ -1,6 +1,7 @@
 package io.walrus.metadata.raft.lease;
 
 import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.function.LongSupplier;
@@ -15,11 +16,16 @@ import java.util.function.LongSupplier;
  * meets a lease that is newer.
  */
 public final class LeaseKeeper {
+    private static final System.Logger LOG = System.getLogger(LeaseKeeper.class.getName());
+
     private final LeaseTerms terms;
     private final LongSupplier clock;
     private final PublishedView published;
     private volatile long deadlineNanos;
     private volatile PortMessages.GroupStatus standing = PortMessages.GroupStatus.UNKNOWN;
+    private final Standstill standstill = new Standstill();
+    private long requiredVersion;
+    private boolean isStuck;
     private boolean stopped;
 
     public LeaseKeeper(LeaseTerms terms, LongSupplier clock, PublishedView published) {
@@ -43,9 +49,27 @@ public final class LeaseKeeper {
     void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
         standing = reply.standing();
         if (reply.granted()) {
+            requiredVersion = reply.requiredVersion();
             long granted = terms.holderDeadlineNanos(sentNanos);
             published.whenVersion(reply.requiredVersion(), () -> extend(granted));
         }
+    }
+
+    /**
+     * Returns whether the next heartbeat should ask for a lease. A node whose view is stuck cannot
+     * use one, and asking for it would keep other nodes from taking over its segments. Call it once
+     * per heartbeat period.
+     */
+    boolean wantsLease() {
+        boolean wasStuck = isStuck;
+        isStuck = standstill.tick(published.view().version(), requiredVersion);
+        if (isStuck && !wasStuck) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "This node cannot keep up with the metadata, so it gives up its lease until it"
+                            + " can. Check whether its disk is full or does not respond");
+        }
+        return !isStuck;
     }
 
     /** No lease from now on, for good. */

@@ -4,7 +4,9 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.lease.EarlierLeaders;
 import io.walrus.metadata.raft.lease.Heartbeats;
@@ -79,6 +81,8 @@ public final class ClusterMember {
     private final MetadataCodec codec = new MetadataCodec();
     private final PendingRequests pending;
     private final CatchUps catchUps;
+    private final Standstill logStandstill = new Standstill();
+    private boolean isLogStuck;
     private boolean snapshotUnderWay;
     private long ticks;
 
@@ -188,7 +192,12 @@ public final class ClusterMember {
                         proposer::propose);
         this.removal =
                 new MemberRemoval(raftNode, leader, voters, published, executor, proposer::propose);
-        this.drainRequest = new DrainRequest(identity, published, executor, proposer::propose);
+        this.drainRequest =
+                new DrainRequest(
+                        new LeaseHolder(identity.nodeId(), identity.storeId(), identity.boots()),
+                        published::view,
+                        executor,
+                        proposer::propose);
         this.removalCheck =
                 new RemovalCheck(
                         identity, raftNode, members, options, executor, port, published, address);
@@ -238,7 +247,7 @@ public final class ClusterMember {
         voters.tick();
         drainRequest.tick();
         snapshotIfDue();
-        stepDownIfDiskIsFull();
+        stepDownIfLogIsStuck();
         if (++ticks % TICKS_PER_TLS_CHECK == 0) {
             port.checkTls(this::otherMembers);
         }
@@ -297,7 +306,10 @@ public final class ClusterMember {
     private void snapshotIfDue() {
         long intervals = 1 + published.view().topics().size() / TOPICS_PER_SNAPSHOT_INTERVAL;
         long since = stateMachine.sinceSnapshot() / intervals;
-        if (snapshotUnderWay || since < options.snapshotEveryEntries() || raftNode.waitsForRoom()) {
+        if (snapshotUnderWay
+                || since < options.snapshotEveryEntries()
+                || isLogStuck
+                || raftNode.waitsForRoom()) {
             return;
         }
         snapshotUnderWay = true;
@@ -318,9 +330,18 @@ public final class ClusterMember {
                         executor);
     }
 
-    /** The others go on without it: a leader that cannot write would keep all of them waiting. */
-    private void stepDownIfDiskIsFull() {
-        if (raftNode.waitsForRoom() && raftNode.isLeader()) {
+    /**
+     * A leader that cannot store its log would sooner or later keep all members waiting. It steps
+     * down once the others have committed an entry without it, which shows that they can continue.
+     * If they cannot, no other leader could do better.
+     */
+    private void stepDownIfLogIsStuck() {
+        long stored = raftNode.storedIndex();
+        long committed = stateMachine.appliedIndex();
+        isLogStuck =
+                logStandstill.tick(stored, committed)
+                        || (raftNode.waitsForRoom() && stored < committed);
+        if (isLogStuck && raftNode.isLeader()) {
             List<String> voterNames = raftNode.voters();
             leader.live().stream()
                     .filter(id -> id != identity.nodeId())

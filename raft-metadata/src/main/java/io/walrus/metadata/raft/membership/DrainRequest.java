@@ -4,14 +4,12 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.DrainNode;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
-import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
-import io.walrus.metadata.raft.replication.PublishedView;
-import io.walrus.metadata.raft.replication.SingleThreadExecutor;
-import io.walrus.metadata.raft.storage.StoreIdentity;
-import java.util.Optional;
+import io.walrus.metadata.lease.LeaseHolder;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Whether this boot of the node wants to be given nothing new, and that the cluster agrees with it.
@@ -23,21 +21,21 @@ import java.util.function.Function;
  */
 public final class DrainRequest {
 
-    private final StoreIdentity identity;
-    private final PublishedView published;
-    private final SingleThreadExecutor executor;
+    private final LeaseHolder self;
+    private final Supplier<ClusterMetadata> view;
+    private final Executor executor;
     private final Function<MetadataCommand, CompletableFuture<Outcome>> propose;
     private CompletableFuture<Void> agreed = CompletableFuture.completedFuture(null);
     private boolean isDraining;
     private boolean underWay;
 
     public DrainRequest(
-            StoreIdentity identity,
-            PublishedView published,
-            SingleThreadExecutor executor,
+            LeaseHolder self,
+            Supplier<ClusterMetadata> view,
+            Executor executor,
             Function<MetadataCommand, CompletableFuture<Outcome>> propose) {
-        this.identity = identity;
-        this.published = published;
+        this.self = self;
+        this.view = view;
         this.executor = executor;
         this.propose = propose;
     }
@@ -65,7 +63,7 @@ public final class DrainRequest {
 
     /** Once a heartbeat period, and after each answer. */
     public void tick() {
-        if (underWay || agreed.isDone() || !isRegistered(published.view())) {
+        if (underWay || agreed.isDone() || !isRegistered(view.get())) {
             return;
         }
         underWay = true;
@@ -83,16 +81,15 @@ public final class DrainRequest {
     }
 
     /** An earlier boot's request ends with the registration of this one. */
-    private boolean isRegistered(ClusterMetadata view) {
-        Optional<NodeMetadata> self = view.node(identity.nodeId());
-        return self.isPresent()
-                && self.get().storeId().equals(identity.storeId())
-                && self.get().boot() == identity.boots();
+    private boolean isRegistered(ClusterMetadata state) {
+        return state.node(self.nodeId())
+                .filter(node -> node.storeId().equals(self.storeId()) && node.boot() == self.boot())
+                .isPresent();
     }
 
     private MetadataCommand command() {
         return isDraining
-                ? new DrainNode(identity.nodeId(), identity.storeId(), identity.boots())
-                : new UndrainNode(identity.nodeId(), identity.storeId(), identity.boots());
+                ? new DrainNode(self.nodeId(), self.storeId(), self.boot())
+                : new UndrainNode(self.nodeId(), self.storeId(), self.boot());
     }
 }

@@ -51,7 +51,8 @@ import java.util.function.Consumer;
  * library is started, asked and stopped.
  *
  * <p>{@link #start} and {@link #stop} block; everything else does not, beyond the library's own
- * locks. Any thread.
+ * locks. Any thread. The library holds its lock while it writes a vote, which never ends on a disk
+ * that hangs, so questions are answered without the library during that time.
  */
 public final class RaftNode {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
@@ -79,6 +80,7 @@ public final class RaftNode {
     private final FixedThreadsExecutorGroup appendThreads;
     private final PortNodeOptions options;
     private volatile long lastLogIndex;
+    private volatile Configuration newestMembers = new Configuration();
     private volatile long begunTerm = NONE_BEGUN;
     private Node node;
     private ElectionTimer electionTimer;
@@ -175,16 +177,24 @@ public final class RaftNode {
 
     /** Once a heartbeat period, after the start. */
     public void keepElectionTimer() {
-        electionTimer.keepRunning();
+        if (!votes.isWriting()) {
+            newestMembers();
+            electionTimer.keepRunning();
+        }
     }
 
     public boolean isLeader() {
-        return node.getNodeState() == State.STATE_LEADER && node.isLeader();
+        return node.getNodeState() == State.STATE_LEADER && !votes.isWriting() && node.isLeader();
     }
 
     /** Whether this member's disk is full, so that it cannot go on with the log. */
     public boolean waitsForRoom() {
         return log.waitsForRoom();
+    }
+
+    /** The last entry that this member's log has on its disk. */
+    public long storedIndex() {
+        return log.storedIndex();
     }
 
     public State state() {
@@ -203,7 +213,9 @@ public final class RaftNode {
     /** Newest entry of this member's log; the last one known, once the library is stopping. */
     public long lastLogIndex() {
         try {
-            lastLogIndex = node.getLastLogIndex();
+            if (!votes.isWriting()) {
+                lastLogIndex = node.getLastLogIndex();
+            }
         } catch (IllegalStateException e) {
             LOG.log(
                     System.Logger.Level.DEBUG,
@@ -215,7 +227,7 @@ public final class RaftNode {
 
     /** Name of the leader this node follows or is, if it knows one. */
     public Optional<String> leaderName() {
-        return Optional.ofNullable(node.getLeaderId())
+        return Optional.ofNullable(votes.isWriting() ? null : node.getLeaderId())
                 .map(leader -> leader.getEndpoint().toString());
     }
 
@@ -302,11 +314,14 @@ public final class RaftNode {
     }
 
     private Configuration newestMembers() {
-        Configuration newest =
-                node instanceof NodeImpl library
-                        ? library.getCurrentConf()
-                        : stateMachine.members();
-        return newest == null ? new Configuration() : newest;
+        if (!votes.isWriting()) {
+            Configuration newest =
+                    node instanceof NodeImpl library
+                            ? library.getCurrentConf()
+                            : stateMachine.members();
+            newestMembers = newest == null ? new Configuration() : newest;
+        }
+        return newestMembers;
     }
 
     public CompletableFuture<Status> addLearner(String address) {

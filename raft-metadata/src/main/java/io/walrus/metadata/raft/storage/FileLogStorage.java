@@ -53,6 +53,9 @@ public final class FileLogStorage implements LogStorage {
     /** A write waits for room on the disk; readable without the lock. */
     private volatile boolean waitsForRoom;
 
+    /** The last entry on the disk; readable without the lock. */
+    private volatile long storedIndex;
+
     /** Where an entry is: its file and its bytes in there. */
     private record Place(LogFile file, LogFormat.Entry entry) {}
 
@@ -111,6 +114,7 @@ public final class FileLogStorage implements LogStorage {
                 Files.createDirectories(directory);
                 openFiles();
                 loadConfigurations(options.getConfigurationManager());
+                storedIndex = nextIndex() - 1;
                 return true;
             } catch (IOException | RuntimeException e) {
                 fail("open the Raft log", e);
@@ -131,6 +135,11 @@ public final class FileLogStorage implements LogStorage {
     /** Whether the disk is full and a write waits. Does not block. */
     public boolean waitsForRoom() {
         return waitsForRoom;
+    }
+
+    /** Returns the index of the last entry on the disk. Does not block. */
+    public long storedIndex() {
+        return storedIndex;
     }
 
     /** A write that waits for room is refused, and so is any later one: the member stops. */
@@ -277,6 +286,7 @@ public final class FileLogStorage implements LogStorage {
             }
             LogFile file = files.getLast();
             replay(file, file.append(frame));
+            storedIndex = nextIndex() - 1;
             return true;
         } catch (IOException | RuntimeException e) {
             fail("write the Raft log", e);

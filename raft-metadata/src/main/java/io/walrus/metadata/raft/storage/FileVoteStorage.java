@@ -39,6 +39,7 @@ public final class FileVoteStorage implements RaftMetaStorage {
     private PeerId votedFor = PeerId.emptyPeer();
     private boolean failed;
     private volatile boolean hasGivenUp;
+    private volatile boolean isWriting;
 
     public FileVoteStorage(Path file, Consumer<Throwable> onFailure) {
         this(file, DurableFile::replace, onFailure);
@@ -75,6 +76,11 @@ public final class FileVoteStorage implements RaftMetaStorage {
         hasGivenUp = true;
     }
 
+    /** Whether a write is in progress, during which the library holds its lock. Any thread. */
+    public boolean isWriting() {
+        return isWriting;
+    }
+
     @Override
     public boolean setTerm(long newTerm) {
         return setTermAndVotedFor(newTerm, votedFor);
@@ -101,12 +107,15 @@ public final class FileVoteStorage implements RaftMetaStorage {
         if (failed) {
             return false;
         }
+        isWriting = true;
         try {
             replaceWhenThereIsRoom(encode(newTerm, peer));
         } catch (IOException e) {
             failed = true;
             onFailure.accept(e);
             return false;
+        } finally {
+            isWriting = false;
         }
         term = newTerm;
         votedFor = peer;

@@ -15,7 +15,11 @@ public final class PortMessages {
      * @param version the version of the sender's view
      */
     public record Heartbeat(
-            int nodeId, String storeId, long boot, long version, long lastLogIndex) {}
+            int nodeId, String storeId, long boot, long version, long lastLogIndex) {
+
+        /** In place of the boot: no lease is wanted. Every release answers it with a refusal. */
+        public static final long NO_LEASE = -1;
+    }
 
     /**
      * The leader's answer.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.Barrier;
 import io.walrus.metadata.lease.LeaseTerms;
+import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.StateHashes;
 import io.walrus.metadata.raft.transport.PortMessages;
@@ -44,6 +45,27 @@ final class LeaseKeeperTest {
         assertThat(LeaseTerms.isReached(lease.deadlineNanos(), nowNanos)).isTrue();
         published.publish(ClusterMetadata.EMPTY.apply(new Barrier()).next());
         assertThat(lease.deadlineNanos()).isEqualTo(nowNanos + 900 * MILLI);
+    }
+
+    @Test
+    void asksForNoLeaseWhileItsViewIsStuckBehindTheLeader() {
+        lease.answered(nowNanos, reply(true, 2));
+        for (int tick = 0; tick < Standstill.TICKS; tick++) {
+            assertThat(lease.wantsLease()).isTrue();
+        }
+        assertThat(lease.wantsLease()).isFalse();
+
+        published.publish(ClusterMetadata.EMPTY.apply(new Barrier()).next());
+        assertThat(lease.wantsLease()).as("it is still behind, but advances").isTrue();
+    }
+
+    /** If no member can write its log, the leases keep the consumers working. */
+    @Test
+    void keepsAskingWhileNothingIsCommitted() {
+        lease.answered(nowNanos, reply(true, 0));
+        for (int tick = 0; tick < 2 * Standstill.TICKS; tick++) {
+            assertThat(lease.wantsLease()).isTrue();
+        }
     }
 
     @Test

@@ -1,0 +1,165 @@
+package io.walrus.node.segment;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.WriteFault;
+import io.walrus.node.task.Ticker;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps this node drained for either of two reasons: an operator or a planned stop has requested
+ * it, or the node cannot write ({@link DrainPolicy}). The node takes new segments again only when
+ * neither applies.
+ *
+ * <p>Any thread; nothing blocks. The lock guards the reasons, and keeps the requests to the
+ * metadata in the order of their changes.
+ */
+public final class Drain {
+
+    private static final System.Logger LOG = System.getLogger(Drain.class.getName());
+
+    /** A rollover that began before the disk hung never ends, so the transfer is begun again. */
+    private static final int TICKS_PER_TRANSFER = 6;
+
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final LeadershipTransfer transfer;
+    private final Supplier<Map<Integer, Optional<WriteFault>>> others;
+    private final LongSupplier clockNanos;
+    private final DrainPolicy policy = new DrainPolicy();
+    private final Ticker ticker = new Ticker(this::tick);
+
+    private boolean isRequested;
+    private boolean isForFault;
+    private boolean isTransferring;
+    private Optional<WriteFault> logged = Optional.empty();
+    private int ticks;
+
+    /**
+     * @param others the other live nodes that answer, each with its fault if it has one
+     */
+    public Drain(
+            MetadataService metadata,
+            SegmentStore store,
+            LeadershipTransfer transfer,
+            Supplier<Map<Integer, Optional<WriteFault>>> others,
+            LongSupplier clockNanos) {
+        this.metadata = metadata;
+        this.store = store;
+        this.transfer = transfer;
+        this.others = others;
+        this.clockNanos = clockNanos;
+        store.disk().onChange(ticker::request);
+    }
+
+    /** Drains this node until {@link #undo}; completes like {@link MetadataService#drain}. */
+    public synchronized CompletionStage<Void> request() {
+        isRequested = true;
+        return metadata.drain();
+    }
+
+    /** Withdraws the request. A node that cannot write stays drained. */
+    public synchronized CompletionStage<Void> undo() {
+        isRequested = false;
+        return isForFault ? CompletableFuture.completedStage(null) : undrain();
+    }
+
+    private CompletionStage<Void> undrain() {
+        transfer.end();
+        return metadata.undrain();
+    }
+
+    /** Runs while this node cannot write, and until it takes segments again. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    private synchronized boolean tick() {
+        Optional<WriteFault> fault = store.writeFault();
+        log(fault);
+        ClusterMetadata view = metadata.view();
+        List<Integer> successors = DrainPolicy.successors(fault, others.get());
+        boolean drains =
+                policy.drains(
+                        new DrainPolicy.Facts(
+                                fault,
+                                store.disk().hasRoomToSpare(),
+                                successors.size(),
+                                quorumOf(view.replicasOf(0))),
+                        clockNanos.getAsLong());
+        if (drains != isForFault) {
+            change(drains);
+        }
+        if (isTransferring && ++ticks % TICKS_PER_TRANSFER == 0) {
+            transfer.begin();
+        }
+        if (isForFault && fault.isEmpty()) {
+            store.disk().check();
+        }
+        if (!isForFault && policy.isFaultSettled(clockNanos.getAsLong())) {
+            handOverWhatOthersCanWrite(view, successors);
+        }
+        return isForFault || fault.isPresent();
+    }
+
+    private void change(boolean drains) {
+        isForFault = drains;
+        isTransferring = false;
+        if (drains) {
+            LOG.log(Level.WARNING, "This node cannot write, so it hands its topics to other nodes");
+            metadata.drain().thenRun(this::transferIfDrained);
+        } else if (!isRequested) {
+            LOG.log(
+                    Level.WARNING,
+                    logged.isEmpty()
+                            ? "This node leads topics again"
+                            : "Too few other nodes can write, so this node may lead topics again");
+            undrain();
+        }
+    }
+
+    private synchronized void transferIfDrained() {
+        if (isForFault) {
+            isTransferring = true;
+            transfer.begin();
+        }
+    }
+
+    /** Too few nodes can write for most topics, but those with fewer replicas need fewer. */
+    private void handOverWhatOthersCanWrite(ClusterMetadata view, List<Integer> successors) {
+        if (successors.isEmpty()) {
+            return;
+        }
+        for (SegmentId led : transfer.ledHere(view)) {
+            int replicas = view.replicasOf(view.topic(led.topic()).orElseThrow());
+            if (quorumOf(replicas) <= successors.size()) {
+                transfer.handOver(
+                        led,
+                        successors.get(Math.floorMod(led.topic().hashCode(), successors.size())));
+            }
+        }
+    }
+
+    private static int quorumOf(int replicas) {
+        return replicas / 2 + 1;
+    }
+
+    private void log(Optional<WriteFault> fault) {
+        if (!fault.equals(logged)) {
+            logged = fault;
+            LOG.log(
+                    Level.WARNING,
+                    fault.map(why -> "This node cannot write, because " + why.reason())
+                            .orElse("This node can write again"));
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.walrus.node.segment;
+
+import io.walrus.node.storage.WriteFault;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides when a node that cannot write is drained, and when it takes segments again.
+ *
+ * <p>It is drained only while enough other nodes can take over. Otherwise a handover would gain
+ * nothing, and the cluster needs every node that still serves reads and cursors. Each change waits
+ * until its reason has lasted for a while, so that leadership does not circle.
+ *
+ * <p>Not thread-safe. It does no I/O, and times come in as arguments.
+ */
+final class DrainPolicy {
+
+    /** Long enough to learn whether the other disks have filled up at the same time. */
+    static final Duration BEFORE_DRAIN = Duration.ofMillis(900);
+
+    /** Longer than an election, during which no node counts as live. */
+    static final Duration BEFORE_UNDRAIN = Duration.ofSeconds(3);
+
+    /** The wait before an undrain doubles with every relapse, up to this. */
+    static final Duration BEFORE_UNDRAIN_MAX = Duration.ofMinutes(1);
+
+    /** A fault within this time after an undrain is a relapse. */
+    static final Duration RELAPSE = Duration.ofMinutes(5);
+
+    /**
+     * @param hasRoom whether the disk is well clear of full
+     * @param successors the number of {@link #successors}
+     * @param quorum how many nodes acknowledge an entry, with the default number of replicas
+     */
+    record Facts(Optional<WriteFault> fault, boolean hasRoom, int successors, int quorum) {
+
+        /** A log that has stopped is of no use as a leader, unless there is no other. */
+        boolean isNeeded() {
+            return successors < (fault.filter(WriteFault::stopsLog).isPresent() ? 1 : quorum);
+        }
+    }
+
+    private final Lasting fault = new Lasting();
+    private final Lasting replaceable = new Lasting();
+    private final Lasting recovered = new Lasting();
+    private final Lasting needed = new Lasting();
+    private boolean isDrained;
+    private Duration beforeUndrain = BEFORE_UNDRAIN;
+    private Optional<Long> recoveredNanos = Optional.empty();
+
+    /**
+     * Returns the nodes that are better leaders than one with that fault, in order. A full disk is
+     * better than one that has failed or hangs, because it still stores cursors.
+     */
+    static List<Integer> successors(
+            Optional<WriteFault> own, Map<Integer, Optional<WriteFault>> others) {
+        boolean isFullBetter = own.filter(WriteFault::stopsLog).isPresent();
+        return others.entrySet().stream()
+                .filter(
+                        other ->
+                                other.getValue()
+                                        .map(its -> isFullBetter && !its.stopsLog())
+                                        .orElse(true))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns whether the node should be drained now. Call it regularly while that may change. */
+    boolean drains(Facts facts, long nowNanos) {
+        boolean hasFault = facts.fault().isPresent();
+        fault.update(hasFault, nowNanos);
+        replaceable.update(hasFault && facts.successors() >= facts.quorum(), nowNanos);
+        recovered.update(!hasFault && facts.hasRoom(), nowNanos);
+        needed.update(facts.isNeeded(), nowNanos);
+        if (!isDrained && replaceable.hasLasted(BEFORE_DRAIN, nowNanos)) {
+            isDrained = true;
+            boolean isRelapse =
+                    recoveredNanos.filter(at -> nowNanos - at < RELAPSE.toNanos()).isPresent();
+            beforeUndrain = isRelapse ? doubled(beforeUndrain) : BEFORE_UNDRAIN;
+        } else if (isDrained && recovered.hasLasted(beforeUndrain, nowNanos)) {
+            isDrained = false;
+            recoveredNanos = Optional.of(nowNanos);
+        } else if (needed.hasLasted(BEFORE_UNDRAIN, nowNanos)) {
+            isDrained = false;
+        }
+        return isDrained;
+    }
+
+    /** Whether the fault has lasted long enough to act on it. */
+    boolean isFaultSettled(long nowNanos) {
+        return fault.hasLasted(BEFORE_DRAIN, nowNanos);
+    }
+
+    private static Duration doubled(Duration wait) {
+        Duration twice = wait.multipliedBy(2);
+        return twice.compareTo(BEFORE_UNDRAIN_MAX) < 0 ? twice : BEFORE_UNDRAIN_MAX;
+    }
+
+    /** A condition, and since when it has been true. */
+    private static final class Lasting {
+        private boolean isTrue;
+        private long sinceNanos;
+
+        void update(boolean isTrueNow, long nowNanos) {
+            if (isTrueNow && !isTrue) {
+                sinceNanos = nowNanos;
+            }
+            isTrue = isTrueNow;
+        }
+
+        boolean hasLasted(Duration time, long nowNanos) {
+            return isTrue && nowNanos - sinceNanos >= time.toNanos();
+        }
+    }
+}
