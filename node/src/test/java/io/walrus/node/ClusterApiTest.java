@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -56,6 +58,32 @@ final class ClusterApiTest {
         assertThat(rows("topics", "name")).hasSize(rows).noneMatch(name -> name.startsWith("__"));
         assertThat(cluster.page("overview").getInteger("topicCount")).isEqualTo(rows);
         assertThat(cluster.get("/health/ready").body()).contains("; " + rows + " topics");
+    }
+
+    /** Node 1 is draining, so the replicas that it holds do not count. */
+    @Test
+    void portAndMetricsShowTheVerdictThatEveryNodeGives() {
+        await().untilAsserted(
+                        () -> {
+                            var shown = new JsonObject(cluster.get("/api/v1/health").body());
+                            assertThat(shown.getString("verdict")).isEqualTo("degraded");
+                            assertThat(fields(shown.getJsonArray("reasons"), "code", "fails_check"))
+                                    .containsExactly("too_few_replicas false");
+                            for (int id = 1; id <= 3; id++) {
+                                Reply reply =
+                                        NodeFixture.await(
+                                                cluster.nodes
+                                                        .node(id)
+                                                        .client()
+                                                        .send(new Command.Health()));
+                                assertThat(
+                                                new JsonObject(((Reply.Json) reply).text())
+                                                        .getJsonArray("reasons"))
+                                        .isEqualTo(shown.getJsonArray("reasons"));
+                            }
+                            assertThat(cluster.get("/metrics").body())
+                                    .contains("walrus_health{node=\"1\"} 1.0");
+                        });
     }
 
     @Test

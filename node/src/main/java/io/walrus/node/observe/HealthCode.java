@@ -49,7 +49,7 @@ public enum HealthCode {
     ENTRIES_UNREADABLE(
             Severity.OUTAGE,
             "Node {node} has damage in the only replica of {N segment}",
-            "Restore the topic from a backup, or skip the damage with 'walrus topic trim'"),
+            "Restore the topic from a backup, or remove the segment with 'walrus topic trim'"),
     GROUP_STATE_LOST(
             Severity.OUTAGE,
             "Node {node} has lost the state of groups in {N partition}",
@@ -65,7 +65,7 @@ public enum HealthCode {
     NODE_DOWN(
             Severity.FAULT,
             "Node {node} is not responding",
-            "Start it, or remove it with 'walrus node remove {node}'"),
+            "Start it or check the network; if it cannot return, run 'walrus node remove {node}'"),
     LOG_FAILED(
             Severity.FAULT,
             "Node {node} cannot write, because its log has failed",

@@ -10,6 +10,7 @@ import io.walrus.node.task.TopicFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Collects the faults that a node's parts have recorded. It touches neither disk nor network. */
@@ -26,28 +27,12 @@ final class LocalFaults {
                                 plane.groups().failedLoads().stream(),
                                 plane.committedOffsets().failedLoads().stream())
                         .toList();
-        Stream.of(
-                        summary(
-                                HealthCode.GROUP_STATE_LOST,
-                                node,
-                                loads.stream().filter(TopicFailure::isFinal)),
-                        summary(
-                                HealthCode.GROUP_NOT_LOADED,
-                                node,
-                                loads.stream().filter(load -> !load.isFinal())),
-                        summary(
-                                HealthCode.REQUESTS_FAILING,
-                                node,
-                                plane.router().failing().stream()),
-                        summary(
-                                HealthCode.ENTRIES_UNREADABLE,
-                                node,
-                                damage(node, view, store).filter(TopicFailure::isFinal)),
-                        summary(
-                                HealthCode.REPLICAS_DAMAGED,
-                                node,
-                                damage(node, view, store).filter(one -> !one.isFinal())))
-                .forEach(reason -> reason.ifPresent(faults::add));
+        List<TopicFailure> damage = damage(node, view, store).toList();
+        add(faults, HealthCode.GROUP_STATE_LOST, node, only(loads, true));
+        add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
+        add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
+        add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
+        add(faults, HealthCode.REQUESTS_FAILING, node, plane.router().failing());
         return faults;
     }
 
@@ -61,33 +46,29 @@ final class LocalFaults {
 
     /** A stalled copy blocks no client, unlike a stalled seal or rollover. */
     static List<HealthReason> ofStalls(int node, List<Stalls.Stall> stalls) {
-        return Stream.of(
-                        summary(
-                                HealthCode.SEAL_STALLED,
-                                node,
-                                stalls.stream()
-                                        .filter(stall -> stall.kind() != Stalls.Kind.COPY)
-                                        .map(LocalFaults::failureOf)),
-                        summary(
-                                HealthCode.COPY_STALLED,
-                                node,
-                                stalls.stream()
-                                        .filter(stall -> stall.kind() == Stalls.Kind.COPY)
-                                        .map(LocalFaults::failureOf)))
-                .flatMap(Optional::stream)
+        return stalls.stream()
+                .collect(Collectors.partitioningBy(stall -> stall.kind() == Stalls.Kind.COPY))
+                .values()
+                .stream()
+                .filter(kind -> !kind.isEmpty())
+                .map(kind -> reasonOf(node, kind.get(0), kind.size()))
                 .toList();
     }
 
-    private static TopicFailure failureOf(Stalls.Stall stall) {
-        return new TopicFailure(
-                stall.topic(),
+    private static HealthReason reasonOf(int node, Stalls.Stall longest, int count) {
+        return new HealthReason(
+                longest.kind() == Stalls.Kind.COPY
+                        ? HealthCode.COPY_STALLED
+                        : HealthCode.SEAL_STALLED,
+                node,
+                count,
+                longest.topic(),
                 "segment %d of %s has made no progress for %d s: %s"
                         .formatted(
-                                stall.segment(),
-                                stall.topic(),
-                                stall.millis() / 1_000,
-                                stall.cause()),
-                false);
+                                longest.segment(),
+                                longest.topic(),
+                                longest.millis() / 1_000,
+                                longest.cause()));
     }
 
     private static Stream<TopicFailure> damage(int node, ClusterMetadata view, SegmentStore store) {
@@ -119,15 +100,16 @@ final class LocalFaults {
                                         holders.size() == 1));
     }
 
-    /** One reason for all the failures, with the first as its example. */
-    private static Optional<HealthReason> summary(
-            HealthCode code, int node, Stream<TopicFailure> failures) {
-        List<TopicFailure> all = failures.toList();
-        return all.stream()
-                .findFirst()
-                .map(
-                        first ->
-                                new HealthReason(
-                                        code, node, all.size(), first.topic(), first.cause()));
+    private static List<TopicFailure> only(List<TopicFailure> failures, boolean isFinal) {
+        return failures.stream().filter(failure -> failure.isFinal() == isFinal).toList();
+    }
+
+    /** Adds one reason for all the failures, with the first as its example. */
+    private static void add(
+            List<HealthReason> faults, HealthCode code, int node, List<TopicFailure> failures) {
+        if (!failures.isEmpty()) {
+            TopicFailure first = failures.get(0);
+            faults.add(new HealthReason(code, node, failures.size(), first.topic(), first.cause()));
+        }
     }
 }

@@ -69,10 +69,8 @@ final class CursorLog {
     /** A damaged stream takes no more entries, so the next write replaces it. */
     private volatile boolean isBroken;
 
-    /** Set by damage at the start, and cleared once a new place is stored. */
+    /** Unlike {@link #isBroken}, this stays set until a new place is stored. */
     private volatile boolean isDamaged;
-
-    private volatile Runnable whenBroken = () -> {};
 
     private final AtomicReference<Mark> stored;
 
@@ -149,18 +147,8 @@ final class CursorLog {
         return isDamaged;
     }
 
-    /** Whether the log is damaged on disk, even if {@link #place()} is still right. */
-    boolean needsRepair() {
-        return isDamaged || isBroken;
-    }
-
-    /** Sets the listener that is called when a write finds the log damaged. */
-    void whenBroken(Runnable listener) {
-        whenBroken = listener;
-    }
-
     /**
-     * Starts a new log if this one needs repair. May block.
+     * Starts a new log if this one is damaged. May block.
      *
      * @param place where the leader of that term has the cursor; a later place is kept
      */
@@ -169,7 +157,7 @@ final class CursorLog {
         try {
             forgetFailedWrite();
             var mark = new Mark(term, place);
-            return needsRepair() ? append(written.isBefore(mark) ? mark : written) : lastWrite;
+            return isDamaged ? append(written.isBefore(mark) ? mark : written) : lastWrite;
         } finally {
             lock.unlock();
         }
@@ -237,7 +225,6 @@ final class CursorLog {
                             .map(appended -> track(mark, appended))
                             .orElse(null);
         } catch (RuntimeException | Error refused) {
-            noteDamage(refused);
             return CompletableFuture.failedStage(refused);
         } finally {
             lock.unlock();
@@ -269,27 +256,12 @@ final class CursorLog {
             wal.delete(stream);
         }
         isBroken = false;
-        try {
-            return track(mark, wal.appendAsync(stream, bytesOf(mark)));
-        } catch (WalException refused) {
-            noteDamage(refused);
-            throw refused;
-        }
-    }
-
-    private void noteDamage(@Nullable Throwable failure) {
-        if (StorageFailures.isDamage(failure)) {
-            isBroken = true;
-            whenBroken.run();
-        }
+        return track(mark, wal.appendAsync(stream, bytesOf(mark)));
     }
 
     private CompletionStage<Void> track(Mark mark, CompletionStage<Long> appended) {
         written = mark;
-        lastWrite =
-                appended.whenComplete((at, failure) -> noteDamage(failure))
-                        .thenAccept(at -> stored(mark, at))
-                        .toCompletableFuture();
+        lastWrite = appended.thenAccept(at -> stored(mark, at)).toCompletableFuture();
         return lastWrite;
     }
 
@@ -317,7 +289,6 @@ final class CursorLog {
         try {
             wal.truncateBefore(stream, firstNeeded);
         } catch (WalException refused) {
-            noteDamage(refused);
             LOG.log(
                     System.Logger.Level.WARNING,
                     "could not remove old cursor positions from {0} and will try again later: {1}",

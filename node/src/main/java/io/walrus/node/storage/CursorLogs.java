@@ -41,16 +41,11 @@ public final class CursorLogs {
             return known;
         }
         CursorLog log = open.computeIfAbsent(topic, one -> CursorLog.open(wal, workers, one));
-        log.whenBroken(() -> suspect(topic));
-        if (log.needsRepair()) {
-            suspect(topic);
+        if (log.isDamaged()) {
+            suspects.add(topic);
+            whenDamaged.run();
         }
         return log;
-    }
-
-    private void suspect(StoredTopic topic) {
-        suspects.add(topic);
-        whenDamaged.run();
     }
 
     /** Sets the listener that is called when damage is found. It must not block. */
@@ -74,13 +69,13 @@ public final class CursorLogs {
         return read(topic, CursorLog::place);
     }
 
-    /** Returns the topics whose log is known to need repair, in the order of their ids. */
+    /** Returns the topics whose log is known to be damaged, in the order of their ids. */
     public List<StoredTopic> damaged() {
         return suspects.stream()
                 .filter(
                         topic ->
                                 Optional.ofNullable(open.get(topic))
-                                        .filter(CursorLog::needsRepair)
+                                        .filter(CursorLog::isDamaged)
                                         .isPresent())
                 .sorted(Comparator.comparingLong(StoredTopic::id))
                 .toList();
