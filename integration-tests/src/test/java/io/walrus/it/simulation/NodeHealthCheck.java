@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  */
 final class NodeHealthCheck implements HealthCheck.Member {
 
-    /** A client is stuck once its retries have failed for this long. */
-    private static final int FAILING_MILLIS = 6_000;
+    /** A client is stuck once its attempts have failed for this long. */
+    private static final int FAILING_MILLIS = 4_500;
 
     /** Or once a single request has had no reply for this long. */
     private static final int UNANSWERED_MILLIS = 8_000;
@@ -33,6 +33,9 @@ final class NodeHealthCheck implements HealthCheck.Member {
 
     /** A verdict remembers failing requests for a few seconds. */
     private static final int HEALTHY_MILLIS_MAX = 20_000;
+
+    /** The node also sends these itself, so they may succeed without a client seeing it. */
+    private static final Set<Verb> SENT_BY_NODES = Set.of(Verb.REGISTER, Verb.GROUP, Verb.SHARED);
 
     private record Streak(long sinceMillis, long lastMillis) {}
 
@@ -106,10 +109,10 @@ final class NodeHealthCheck implements HealthCheck.Member {
     }
 
     private void record(Command command, long dueMillis, Reply reply) {
-        if (!(command instanceof Command.OnTopic request)) {
+        Verb verb = command.verb();
+        if (!(command instanceof Command.OnTopic request) || SENT_BY_NODES.contains(verb)) {
             return;
         }
-        Verb verb = command.verb();
         String key = request.topic() + " " + (verb.group() == Verb.Group.APPEND ? "append" : verb);
         if (!(reply instanceof Reply.Err err)
                 || !(err.code().mayRetry() || err.code().mayHaveHappened())) {
@@ -127,10 +130,15 @@ final class NodeHealthCheck implements HealthCheck.Member {
         streaks.put(key, streak);
         if (now - streak.sinceMillis() >= FAILING_MILLIS) {
             requireUnhealthy(
-                    () -> streak.equals(streaks.get(key)) && time.millis() - now < Node.RPC_MILLIS,
+                    () -> lasts(key, streak) && time.millis() - now < Node.RPC_MILLIS,
                     command,
                     reply);
         }
+    }
+
+    private boolean lasts(String key, Streak streak) {
+        Streak now = streaks.get(key);
+        return now != null && now.sinceMillis() == streak.sinceMillis();
     }
 
     /**
