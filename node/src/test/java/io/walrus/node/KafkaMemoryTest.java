@@ -59,9 +59,18 @@ final class KafkaMemoryTest {
         otherClients.close();
     }
 
+    @Test
+    void batchWaitsForMemoryAndHoldsBackOnlyItsOwnConnection() throws IOException {
+        waitsInOrder("gzip");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
-    void batchWaitsForMemoryAndHoldsBackOnlyItsOwnConnection(String codec) throws IOException {
+    @ValueSource(strings = {"snappy", "lz4", "zstd"})
+    void soDoesABatchOfAnyOtherCodec(String codec) throws IOException {
+        waitsInOrder(codec);
+    }
+
+    private void waitsInOrder(String codec) throws IOException {
         occupy(Use.REQUESTS, 500_000);
         Reservation batches = occupy(Use.BATCHES, 0);
         RawKafkaClient producer = CLUSTER.connect(1);

@@ -9,6 +9,7 @@ import java.util.Optional;
 final class Cluster {
 
     private static final int CLIENT_TIMEOUT_MILLIS = 2_000;
+    private static final int RELEASE_MILLIS_MAX = 60_000;
 
     final Timeline time;
     final Setup setup;
@@ -54,6 +55,19 @@ final class Cluster {
                 .flatMap(machine -> machine.listening().stream())
                 .filter(node -> node.process().isRunning())
                 .toList();
+    }
+
+    /** Fails unless each running node returns all its memory; call it when the clients are done. */
+    void awaitUnusedMemory() {
+        for (Node node : serving()) {
+            if (!time.runUntil(
+                    () -> node.memory.usedBytes().isEmpty() || !node.process().isRunning(),
+                    RELEASE_MILLIS_MAX)) {
+                time.fail(
+                        "node %d has not returned %s"
+                                .formatted(node.id(), node.memory.usedBytes()));
+            }
+        }
     }
 
     /** Opens a client's connection to a node. */

@@ -47,6 +47,8 @@ final class Node {
 
     private static final long SYNC_NANOS = 200_000;
 
+    final NodeMemory memory = new NodeMemory(256 << 20, 1 << 20);
+
     private final Cluster cluster;
     private final NodeProcess process;
     private final Member member;
@@ -172,7 +174,6 @@ final class Node {
                         cluster.setup.monitorMillis(),
                         1_000,
                         ReadRule.AT_MOST_ONCE);
-        var memory = new NodeMemory(256 << 20, 1 << 20);
         plane =
                 new DataPlane(
                         member.holder,
@@ -285,6 +286,10 @@ final class Node {
 
     Member member() {
         return member;
+    }
+
+    WriteGate gate() {
+        return gate;
     }
 
     SegmentStore store() {

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.walrus.node.task.Scheduler;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -51,6 +52,15 @@ final class NodeProcess implements Scheduler {
     /** Hands work to another thread of the process. Such tasks may overtake each other. */
     void handOff(Runnable work) {
         afterNanos(time.jitter(HANDOFF_NANOS), work);
+    }
+
+    /** Returns a thread of the process, which runs its tasks in order. */
+    Executor newThread() {
+        Deque<Runnable> tasks = new ArrayDeque<>();
+        return task -> {
+            tasks.add(task);
+            handOff(() -> tasks.remove().run());
+        };
     }
 
     void every(long millis, Runnable work) {

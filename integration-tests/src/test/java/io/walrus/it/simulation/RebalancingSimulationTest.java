@@ -307,6 +307,7 @@ final class RebalancingSimulationTest {
                                                             .readAll(clients.cluster.anyMachine()))
                                             .extracting(entry -> entry.value())
                                             .isEqualTo(entries));
+                    clients.cluster.awaitUnusedMemory();
                     return nodes;
                 });
         assertThat(time.failures()).isEmpty();

@@ -5,6 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.storage.ProducerHistoryFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -68,7 +69,15 @@ final class RecordClients {
     }
 
     RecordProducer newProducer() {
-        producers.add(new RecordProducer(this, producers.size() + 1));
+        return newProducer(
+                () -> {
+                    Clients.Session session = clients.connect();
+                    return Future.succeededFuture(batch -> session.send(batch.request(wireName)));
+                });
+    }
+
+    RecordProducer newProducer(RecordProducer.Route route) {
+        producers.add(new RecordProducer(this, producers.size() + 1, route));
         return producers.get(producers.size() - 1);
     }
 
@@ -76,10 +85,15 @@ final class RecordClients {
         return --batchesUntilLarge == 0 ? LARGE_BATCH : time.between(1, 3);
     }
 
-    /** Sends a batch once. Whatever the reply, it must be stored completely or not at all. */
-    Future<?> appendUnnumbered() {
+    /** A batch to send once. Whatever the reply, it must be stored completely or not at all. */
+    RecordProducer.Batch newUnnumbered() {
         var batch = new RecordProducer.Batch("u" + unnumbered.size(), 0, 0, batchSize());
         unnumbered.add(batch);
+        return batch;
+    }
+
+    Future<?> appendUnnumbered() {
+        RecordProducer.Batch batch = newUnnumbered();
         return clients.connect()
                 .send(batch.request(wireName))
                 .onSuccess(
@@ -274,7 +288,16 @@ final class RecordClients {
         return null;
     }
 
-    private TopicMetadata metadata() {
+    /** The record that has been read at a topic offset. */
+    Optional<TopicRecord> recordAt(long offset) {
+        return Optional.ofNullable(seen.get(offset)).map(Seen::record);
+    }
+
+    Optional<CursorPosition> placeOf(long offset) {
+        return TopicOffsets.placeOf(metadata(), offset);
+    }
+
+    TopicMetadata metadata() {
         return clients.cluster.consensus.state().topic(topic).orElseThrow();
     }
 

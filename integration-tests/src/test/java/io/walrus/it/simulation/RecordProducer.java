@@ -11,6 +11,7 @@ import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,13 @@ import org.jspecify.annotations.Nullable;
 final class RecordProducer {
 
     private static final int IN_FLIGHT_MAX = 5;
+
+    /** A protocol for sending batches. */
+    @FunctionalInterface
+    interface Route {
+        /** Returns what sends batches on one connection, and completes with the place of each. */
+        Future<Function<Batch, Future<Reply>>> open();
+    }
 
     /** A batch, and the place at which it was first acknowledged. */
     static final class Batch {
@@ -64,6 +72,7 @@ final class RecordProducer {
 
     private final RecordClients partition;
     private final long id;
+    private final Route route;
     private long nextSequence;
 
     /** The number of batches at the start that are all acknowledged. */
@@ -71,9 +80,10 @@ final class RecordProducer {
 
     private boolean hasGivenUp;
 
-    RecordProducer(RecordClients partition, long id) {
+    RecordProducer(RecordClients partition, long id, Route route) {
         this.partition = partition;
         this.id = id;
+        this.route = route;
     }
 
     /** Adds a few batches, and sends all that are not acknowledged on one connection. */
@@ -98,13 +108,17 @@ final class RecordProducer {
     }
 
     private Future<?> sendFrom(int first) {
-        Clients.Session session = partition.clients.connect();
+        return route.open().compose(connection -> sendFrom(first, connection));
+    }
+
+    private Future<?> sendFrom(int first, Function<Batch, Future<Reply>> connection) {
         List<Future<?>> replies = new ArrayList<>();
         for (int at = first; at < batches.size() && !hasGivenUp; at++) {
             Batch batch = batches.get(at);
             boolean isAfterAcknowledged = at <= acknowledged;
             replies.add(
-                    session.send(batch.request(partition.wireName))
+                    connection
+                            .apply(batch)
                             .onSuccess(reply -> answered(batch, reply, isAfterAcknowledged)));
         }
         return Future.all(replies);

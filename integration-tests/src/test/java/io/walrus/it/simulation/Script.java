@@ -28,7 +28,9 @@ final class Script {
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);
-                    steps.accept(new Script(time, nodes));
+                    var script = new Script(time, nodes);
+                    steps.accept(script);
+                    script.cluster.awaitUnusedMemory();
                     return nodes;
                 });
         assertThat(time.failures()).isEmpty();

@@ -38,6 +38,7 @@ final class Simulation {
     private final List<TopicClients> topics = new ArrayList<>();
     private final List<Workers> groups = new ArrayList<>();
     private final List<RecordClients> partitions = new ArrayList<>();
+    private final List<KafkaPartition> kafka = new ArrayList<>();
 
     private Simulation(Timeline time) {
         this.time = time;
@@ -101,12 +102,15 @@ final class Simulation {
         clients.history.mustWork("all faults");
         topics.forEach(this::writeAndDrain);
         partitions.forEach(RecordClients::finish);
+        kafka.forEach(KafkaPartition::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         jobs.ifPresent(Jobs::check);
         convergence.await();
         NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
         partitions.forEach(RecordClients::check);
+        kafka.forEach(KafkaPartition::check);
+        cluster.awaitUnusedMemory();
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)
                 .forEach(violation -> time.fail(violation.toString()));
@@ -214,7 +218,26 @@ final class Simulation {
         RecordClients shared = partition(0);
         clients.repeat(900, shared.newProducer()::send);
         clients.repeat(2_000, shared::appendUnnumbered);
-        clients.repeat(5_000, partition(1)::trim);
+        RecordClients trimmed = partition(1);
+        clients.repeat(5_000, trimmed::trim);
+        if (time.chance(0.5)) {
+            useKafka(shared, trimmed);
+        }
+    }
+
+    private void useKafka(RecordClients shared, RecordClients trimmed) {
+        var ports = new KafkaPorts(cluster);
+        kafka.add(new KafkaPartition(shared, ports));
+        kafka.add(new KafkaPartition(trimmed, ports));
+        var writer = new KafkaWriter(kafka.get(0));
+        clients.repeat(900, shared.newProducer(writer)::send);
+        clients.repeat(3_000, writer::sendUnnumbered);
+        for (KafkaPartition partition : kafka) {
+            KafkaReader reader = partition.newReader();
+            clients.repeat(600, reader::poll);
+            clients.repeat(300, reader::commit);
+        }
+        clients.repeat(3_000, ports::squeezeMemory);
     }
 
     private RecordClients partition(int number) {

@@ -1,0 +1,183 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The offset commits of one group, one at a time. Each is unique, so a read shows which one is in
+ * effect. That must be the last one that was acknowledged or read, or one whose outcome is still
+ * unknown: as in Kafka, a request on an abandoned connection may arrive at any later time.
+ */
+final class KafkaCommits {
+
+    private record Commit(long offset, String metadata) {}
+
+    private final KafkaPartition partition;
+    private final String group;
+    private final Set<Commit> unknown = new HashSet<>();
+    private Commit current = new Commit(-1, "");
+    private int commits;
+
+    /** Is closed after an error, so that the consumer looks for the coordinator again. */
+    private Optional<KafkaLink> coordinator = Optional.empty();
+
+    /** Whether the offset has been read since the last error, which may have been a failover. */
+    private boolean isVerified;
+
+    KafkaCommits(KafkaPartition partition, String group) {
+        this.partition = partition;
+        this.group = group;
+    }
+
+    /**
+     * Reads the offset after each error, so that no new commit hides the loss of an earlier one.
+     */
+    Future<?> step(long position) {
+        return isVerified && partition.time.chance(0.85) ? commit(position) : verify();
+    }
+
+    /** The node that answered the last request, if that succeeded. */
+    Optional<Integer> coordinatorId() {
+        return coordinator.filter(KafkaLink::isOpen).map(link -> link.nodeId);
+    }
+
+    /** Completes with whether the commit was acknowledged. */
+    Future<Boolean> commit(long offset) {
+        var commit = new Commit(offset, "c" + ++commits);
+        var committed =
+                new OffsetCommitRequestData.OffsetCommitRequestPartition()
+                        .setPartitionIndex(partition.index)
+                        .setCommittedOffset(offset)
+                        .setCommittedMetadata(commit.metadata());
+        var request =
+                new OffsetCommitRequestData()
+                        .setGroupId(group)
+                        .setTopics(
+                                List.of(
+                                        new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                                                .setName(partition.topic)
+                                                .setPartitions(List.of(committed))));
+        return atCoordinator(
+                link ->
+                        link.send(request, 9, OffsetCommitResponseData.class)
+                                .map(
+                                        reply -> {
+                                            boolean isStored =
+                                                    reply.filter(
+                                                                    data ->
+                                                                            data.topics()
+                                                                                            .get(0)
+                                                                                            .partitions()
+                                                                                            .get(0)
+                                                                                            .errorCode()
+                                                                                    == Errors.NONE
+                                                                                            .code())
+                                                            .isPresent();
+                                            if (isStored) {
+                                                current = commit;
+                                            } else {
+                                                unknown.add(commit);
+                                            }
+                                            return isStored;
+                                        }));
+    }
+
+    /** Reads the committed offset and checks it. Completes with whether it could be read. */
+    Future<Boolean> verify() {
+        var wanted =
+                new OffsetFetchRequestData.OffsetFetchRequestTopics()
+                        .setName(partition.topic)
+                        .setPartitionIndexes(List.of(partition.index));
+        var request =
+                new OffsetFetchRequestData()
+                        .setGroups(
+                                List.of(
+                                        new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                                                .setGroupId(group)
+                                                .setTopics(List.of(wanted))));
+        return atCoordinator(
+                link ->
+                        link.send(request, 9, OffsetFetchResponseData.class)
+                                .map(
+                                        reply -> {
+                                            Optional<Commit> found =
+                                                    reply.map(data -> data.groups().get(0))
+                                                            .filter(
+                                                                    answer ->
+                                                                            answer.errorCode()
+                                                                                    == Errors.NONE
+                                                                                            .code())
+                                                            .map(
+                                                                    answer ->
+                                                                            answer.topics()
+                                                                                    .get(0)
+                                                                                    .partitions()
+                                                                                    .get(0))
+                                                            .filter(
+                                                                    answer ->
+                                                                            answer.errorCode()
+                                                                                    == Errors.NONE
+                                                                                            .code())
+                                                            .map(
+                                                                    answer ->
+                                                                            new Commit(
+                                                                                    answer
+                                                                                            .committedOffset(),
+                                                                                    answer
+                                                                                            .metadata()));
+                                            found.ifPresent(this::check);
+                                            return found.isPresent();
+                                        }));
+    }
+
+    private void check(Commit found) {
+        Commit expected = current;
+        partition.expect(
+                found.equals(expected) || unknown.remove(found),
+                () -> "%s went back from %s to %s".formatted(group, expected, found));
+        current = found;
+        isVerified = true;
+    }
+
+    private Future<Boolean> atCoordinator(Function<KafkaLink, Future<Boolean>> request) {
+        Future<Optional<KafkaLink>> found =
+                coordinatorId().isPresent()
+                        ? Future.succeededFuture(coordinator)
+                        : findCoordinator();
+        return found.compose(
+                        link -> {
+                            coordinator = link;
+                            return link.map(request).orElseGet(() -> Future.succeededFuture(false));
+                        })
+                .compose(isDone -> isDone ? Future.succeededFuture(true) : backOff());
+    }
+
+    private Future<Optional<KafkaLink>> findCoordinator() {
+        KafkaLink any = partition.connectToAny();
+        return any.send(
+                        new FindCoordinatorRequestData().setKey(group),
+                        3,
+                        FindCoordinatorResponseData.class)
+                .compose(
+                        reply ->
+                                partition.redirect(
+                                        any, reply.map(FindCoordinatorResponseData::nodeId)));
+    }
+
+    private Future<Boolean> backOff() {
+        isVerified = false;
+        coordinator.ifPresent(KafkaLink::close);
+        return partition.records.clients.sleep(KafkaPartition.BACKOFF_MILLIS).map(false);
+    }
+}

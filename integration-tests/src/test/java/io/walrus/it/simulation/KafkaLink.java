@@ -1,0 +1,142 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.node.kafka.SocketlessListener;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Kafka client's connection to one run of a node. It is like a {@link Socket}, but carries the
+ * encoded requests and replies. The requests in it still arrive after the client has closed it.
+ */
+final class KafkaLink {
+
+    private record Call(RequestHeader header, Promise<Optional<ApiMessage>> answer) {}
+
+    /** The node's end, which is created when the first bytes arrive. */
+    private record Server(NodeProcess process, Supplier<SocketlessListener.Connection> accept) {}
+
+    final int nodeId;
+
+    private final Timeline time;
+    private final Network.Pipe requests;
+    private final Network.Pipe replies;
+    private final Deque<Call> unanswered = new ArrayDeque<>();
+
+    /** Some clients wait long enough to see the node's own timeouts. */
+    private final int timeoutMillis;
+
+    /** Null unless the connection is open. */
+    private @Nullable Server server;
+
+    private SocketlessListener.@Nullable Connection accepted;
+    private int correlationId;
+
+    KafkaLink(Cluster cluster, int nodeId) {
+        this.nodeId = nodeId;
+        this.time = cluster.time;
+        this.requests = cluster.network.new Pipe(Network.CLIENTS, nodeId);
+        this.replies = cluster.network.new Pipe(nodeId, Network.CLIENTS);
+        this.timeoutMillis = time.chance(0.8) ? 2_000 : Node.RPC_MILLIS + 1_000;
+    }
+
+    void open(Node node, SocketlessListener listener) {
+        Runnable reset = () -> replies.send(this::close);
+        server =
+                new Server(
+                        node.process(),
+                        () ->
+                                listener.accept(
+                                        node.process().newThread(),
+                                        bytes -> replies.send(() -> receive(bytes)),
+                                        reset));
+        node.whenReset(reset);
+    }
+
+    boolean isOpen() {
+        return server != null;
+    }
+
+    /** The result is empty if no reply arrived, in which case the request may have happened. */
+    <T extends ApiMessage> Future<Optional<T>> send(
+            ApiMessage request, int version, Class<T> reply) {
+        var header =
+                new RequestHeader(
+                        ApiKeys.forId(request.apiKey()),
+                        (short) version,
+                        "simulation",
+                        ++correlationId);
+        var call = new Call(header, Promise.promise());
+        unanswered.add(call);
+        ByteBuffer body =
+                RequestUtils.serialize(
+                        header.data(), header.headerVersion(), request, header.apiVersion());
+        ByteBuffer frame =
+                ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body);
+        int cut = time.chance(0.3) ? time.between(1, frame.capacity()) : frame.capacity();
+        transmit(connection -> connection.receive(frame.slice(0, cut)));
+        if (cut < frame.capacity()) {
+            transmit(connection -> connection.receive(frame.slice(cut, frame.capacity() - cut)));
+        }
+        time.afterMillis(
+                isOpen() ? timeoutMillis : 1,
+                () -> {
+                    if (!call.answer().future().isComplete()) {
+                        close();
+                    }
+                });
+        return call.answer().future().map(answer -> answer.map(reply::cast));
+    }
+
+    private void transmit(Consumer<SocketlessListener.Connection> arrival) {
+        Server reached = server;
+        if (reached != null) {
+            requests.send(() -> reached.process().run(() -> arrival.accept(connectionOn(reached))));
+        }
+    }
+
+    private SocketlessListener.Connection connectionOn(Server reached) {
+        if (accepted == null) {
+            accepted = reached.accept().get();
+        }
+        return accepted;
+    }
+
+    /** Parsing fails unless the replies are in the order of the requests. */
+    private void receive(ByteBuffer bytes) {
+        while (isOpen() && bytes.hasRemaining()) {
+            int length = bytes.getInt();
+            Call call = unanswered.remove();
+            AbstractResponse reply =
+                    AbstractResponse.parseResponse(
+                            bytes.slice(bytes.position(), length), call.header());
+            bytes.position(bytes.position() + length);
+            time.note(() -> "node %d answers Kafka: %s".formatted(nodeId, reply));
+            if (reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR)) {
+                time.fail("node %d answered with %s".formatted(nodeId, reply));
+            }
+            call.answer().complete(Optional.of(reply.data()));
+        }
+    }
+
+    void close() {
+        transmit(SocketlessListener.Connection::receiveEnd);
+        server = null;
+        List<Call> failed = List.copyOf(unanswered);
+        unanswered.clear();
+        failed.forEach(call -> call.answer().complete(Optional.empty()));
+    }
+}

@@ -1,0 +1,128 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.TopicRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+
+/**
+ * One partition as its Kafka clients see it. It collects the offsets that they were told, and
+ * compares them with each other and with what the {@link RecordClients} read in the end.
+ */
+final class KafkaPartition {
+
+    /** A client pauses this long after it has failed to find a node. */
+    static final int BACKOFF_MILLIS = 100;
+
+    /** The offsets in {@code [from, end)}. */
+    private record Gap(long from, long end) {}
+
+    final RecordClients records;
+    final KafkaPorts ports;
+    final Timeline time;
+    final String topic;
+    final int index;
+
+    private final NavigableMap<Long, TopicRecord> reported = new TreeMap<>();
+    private final List<Gap> skipped = new ArrayList<>();
+    private final List<KafkaReader> readers = new ArrayList<>();
+
+    KafkaPartition(RecordClients records, KafkaPorts ports) {
+        this.records = records;
+        this.ports = ports;
+        this.time = records.clients.time;
+        TopicMetadata stored = records.metadata();
+        this.topic = stored.topicName();
+        this.index = stored.partition();
+    }
+
+    KafkaReader newReader() {
+        readers.add(new KafkaReader(this, "group-%d-%d".formatted(index, readers.size())));
+        return readers.get(readers.size() - 1);
+    }
+
+    KafkaLink connectToAny() {
+        return ports.connect(records.clients.cluster.anyMachine().id);
+    }
+
+    /** Asks any node for the leader, and connects to it. */
+    Future<Optional<KafkaLink>> connectToLeader() {
+        var request =
+                new MetadataRequestData()
+                        .setTopics(
+                                List.of(
+                                        new MetadataRequestData.MetadataRequestTopic()
+                                                .setName(topic)));
+        KafkaLink any = connectToAny();
+        return any.send(request, 12, MetadataResponseData.class)
+                .compose(reply -> redirect(any, reply.flatMap(this::leaderIn)));
+    }
+
+    private Optional<Integer> leaderIn(MetadataResponseData reply) {
+        return reply.topics().stream()
+                .flatMap(found -> found.partitions().stream())
+                .filter(partition -> partition.partitionIndex() == index)
+                .map(partition -> partition.leaderId())
+                .findFirst();
+    }
+
+    /** Closes a connection, and opens one to the node that its reply has named, if any. */
+    Future<Optional<KafkaLink>> redirect(KafkaLink from, Optional<Integer> nodeId) {
+        from.close();
+        Optional<KafkaLink> link =
+                nodeId.filter(id -> id > 0).map(ports::connect).filter(KafkaLink::isOpen);
+        return link.isPresent()
+                ? Future.succeededFuture(link)
+                : records.clients.sleep(BACKOFF_MILLIS).map(link);
+    }
+
+    /** Notes that a node has told a producer or a consumer the offset of a record. */
+    void report(long offset, TopicRecord record) {
+        TopicRecord before = reported.putIfAbsent(offset, record);
+        expect(
+                before == null || before.equals(record),
+                () -> "offset %d was %s, and is now %s".formatted(offset, before, record));
+    }
+
+    /** Notes that a consumer has passed over the offsets in {@code [from, end)}. */
+    void skip(long from, long end) {
+        skipped.add(new Gap(from, end));
+    }
+
+    /** Once the faults are over, every consumer must reach the end and commit it. */
+    void finish() {
+        readers.forEach(KafkaReader::finish);
+    }
+
+    /** Call it after {@link RecordClients#check}, which reads the whole partition. */
+    void check() {
+        reported.tailMap(records.metadata().startOffset())
+                .forEach(
+                        (offset, record) -> {
+                            Optional<TopicRecord> found = records.recordAt(offset);
+                            expect(
+                                    found.equals(Optional.of(record)),
+                                    () ->
+                                            "%s was reported at offset %d, which holds %s"
+                                                    .formatted(record, offset, found));
+                        });
+        for (Gap gap : skipped) {
+            expect(
+                    LongStream.range(gap.from(), gap.end())
+                            .allMatch(offset -> records.recordAt(offset).isEmpty()),
+                    () -> "a consumer skipped the records in " + gap);
+        }
+    }
+
+    void expect(boolean isKept, Supplier<String> otherwise) {
+        records.expect(isKept, () -> "on the Kafka port, " + otherwise.get());
+    }
+}

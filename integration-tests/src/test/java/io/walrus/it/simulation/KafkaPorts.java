@@ -1,0 +1,111 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.access.AccessRules;
+import io.walrus.node.kafka.SocketlessListener;
+import io.walrus.node.observe.ConnectionCounts;
+import io.walrus.node.protocol.ProtocolOptions;
+import io.walrus.node.spi.KafkaFrontEnd;
+import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.NodeMemory.Use;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Gives every node of a cluster a Kafka port, also after each restart. */
+final class KafkaPorts {
+
+    private static final int PUBLISH_MILLIS = 1_000;
+    private static final KafkaOptions OPTIONS =
+            new KafkaOptions(
+                    new ProtocolOptions(
+                            "node", 1 << 20, 1_000, 4, 16 << 20, 600_000, 30_000, 30_000),
+                    Node.RPC_MILLIS,
+                    false,
+                    1,
+                    1_000,
+                    1 << 20);
+
+    private final Cluster cluster;
+    private final Timeline time;
+    private final Map<Node, SocketlessListener> listeners = new HashMap<>();
+
+    KafkaPorts(Cluster cluster) {
+        this.cluster = cluster;
+        this.time = cluster.time;
+        keepOpening();
+    }
+
+    private void keepOpening() {
+        for (Node node : cluster.serving()) {
+            node.process().run(() -> listeners.computeIfAbsent(node, this::open));
+        }
+        time.afterMillis(100, this::keepOpening);
+    }
+
+    private SocketlessListener open(Node node) {
+        Member member = node.member();
+        var address = new KafkaAddress("node", node.id());
+        keepPublishing(node, Optional.of(address));
+        return new SocketlessListener(
+                new KafkaFrontEnd.Node(
+                        member.holder,
+                        node.plane(),
+                        member,
+                        member::live,
+                        node.process(),
+                        node.memory,
+                        node.gate(),
+                        AccessRules::open,
+                        new ConnectionCounts()),
+                OPTIONS,
+                address,
+                node.process().newThread(),
+                time.random());
+    }
+
+    private static void keepPublishing(Node node, Optional<KafkaAddress> address) {
+        Member member = node.member();
+        LeaseHolder self = member.holder;
+        if (!member.view().kafkaAddress(node.id()).equals(address)) {
+            member.propose(new SetKafkaAddress(node.id(), self.storeId(), self.boot(), address));
+            node.process().schedule(PUBLISH_MILLIS, () -> keepPublishing(node, address));
+        }
+    }
+
+    /** Returns a connection that is closed at once if the node's port is not open. */
+    KafkaLink connect(int nodeId) {
+        var link = new KafkaLink(cluster, nodeId);
+        cluster.machine(nodeId)
+                .listening()
+                .ifPresent(
+                        node ->
+                                Optional.ofNullable(listeners.get(node))
+                                        .ifPresent(listener -> link.open(node, listener)));
+        return link;
+    }
+
+    /** Other clients take nearly all memory of a node for a moment, so that requests must wait. */
+    Future<?> squeezeMemory() {
+        cluster.anyMachine().running().ifPresent(node -> node.process().run(() -> squeeze(node)));
+        return Future.succeededFuture();
+    }
+
+    private void squeeze(Node node) {
+        time.note("FAULT: node " + node.id() + " is short of memory");
+        for (Use use : new Use[] {Use.SMALL_REQUESTS, Use.REQUESTS, Use.BATCHES, Use.REPLIES}) {
+            if (use != Use.REPLIES || time.chance(0.3)) {
+                var others = new MemoryOwner();
+                MemoryBudget budget = node.memory.budget(use);
+                int bytesLeft = use == Use.REQUESTS ? time.between(0, 4_000) : 0;
+                others.newReservation(budget).add(Math.max(0, budget.freeBytes() - bytesLeft));
+                node.process().schedule(time.between(100, 1_500), others::close);
+            }
+        }
+    }
+}

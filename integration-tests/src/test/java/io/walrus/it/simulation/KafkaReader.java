@@ -1,0 +1,233 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.TopicRecord;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** A Kafka consumer of one partition, which commits its position for a group of its own. */
+final class KafkaReader {
+
+    private static final int FINAL_STEPS_MAX = 200;
+
+    final KafkaCommits commits;
+
+    private final KafkaPartition partition;
+    private final Timeline time;
+
+    /** Is closed after an error, so that the consumer looks for the leader again. */
+    private Optional<KafkaLink> leader = Optional.empty();
+
+    private long position;
+    private boolean isAtEnd;
+
+    /** The leader epoch of the record before the position; -1 if that is not known. */
+    private int epoch = -1;
+
+    KafkaReader(KafkaPartition partition, String group) {
+        this.partition = partition;
+        this.time = partition.time;
+        this.commits = new KafkaCommits(partition, group);
+    }
+
+    /** Fetches once, or first finds the leader and validates its position there. */
+    Future<?> poll() {
+        if (leader.filter(KafkaLink::isOpen).isPresent()) {
+            return fetch(leader.get());
+        }
+        return partition
+                .connectToLeader()
+                .compose(
+                        found -> {
+                            leader = found;
+                            return found.filter(link -> epoch >= 0)
+                                    .map(this::validate)
+                                    .orElseGet(Future::succeededFuture);
+                        });
+    }
+
+    Future<?> commit() {
+        return commits.step(position);
+    }
+
+    /** Kafka's consumers rewind or fail if the epoch of their last record ends before it. */
+    private Future<Void> validate(KafkaLink link) {
+        var wanted =
+                new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition()
+                        .setPartition(partition.index)
+                        .setLeaderEpoch(epoch);
+        var request = new OffsetForLeaderEpochRequestData();
+        request.topics()
+                .add(
+                        new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
+                                .setTopic(partition.topic)
+                                .setPartitions(List.of(wanted)));
+        return link.send(request, 4, OffsetForLeaderEpochResponseData.class)
+                .onSuccess(
+                        reply ->
+                                reply.ifPresent(
+                                        data -> {
+                                            long end =
+                                                    data.topics()
+                                                            .iterator()
+                                                            .next()
+                                                            .partitions()
+                                                            .get(0)
+                                                            .endOffset();
+                                            partition.expect(
+                                                    end < 0 || end >= position,
+                                                    () ->
+                                                            "epoch %d ends at %d, but a consumer has read it up to %d"
+                                                                    .formatted(
+                                                                            epoch, end, position));
+                                        }))
+                .mapEmpty();
+    }
+
+    private Future<Void> fetch(KafkaLink link) {
+        var wanted =
+                new FetchRequestData.FetchPartition()
+                        .setPartition(partition.index)
+                        .setFetchOffset(position)
+                        .setPartitionMaxBytes(time.oneOf(List.of(200, 1 << 20)));
+        var request =
+                new FetchRequestData()
+                        .setMinBytes(time.oneOf(List.of(1, 300)))
+                        .setMaxWaitMs(time.oneOf(List.of(0, 500)))
+                        .setTopics(
+                                List.of(
+                                        new FetchRequestData.FetchTopic()
+                                                .setTopic(partition.topic)
+                                                .setPartitions(List.of(wanted))));
+        return link.send(request, 12, FetchResponseData.class)
+                .compose(
+                        reply ->
+                                reply.map(
+                                                data ->
+                                                        fetched(
+                                                                link,
+                                                                data.responses()
+                                                                        .get(0)
+                                                                        .partitions()
+                                                                        .get(0)))
+                                        .orElseGet(Future::succeededFuture));
+    }
+
+    private Future<Void> fetched(KafkaLink link, FetchResponseData.PartitionData result) {
+        if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
+            return reset(link);
+        }
+        if (result.errorCode() != Errors.NONE.code()) {
+            link.close();
+            return partition.records.clients.sleep(KafkaPartition.BACKOFF_MILLIS);
+        }
+        for (RecordBatch batch : FetchResponse.recordsOrFail(result).batches()) {
+            batch.ensureValid();
+            epoch = batch.partitionLeaderEpoch();
+            batch.forEach(
+                    record -> {
+                        TopicRecord read =
+                                TopicRecord.of(bufferOf(record.value()))
+                                        .withKey(bufferOf(record.key()));
+                        for (Header header : record.headers()) {
+                            read = read.withHeader(header.key(), Buffer.buffer(header.value()));
+                        }
+                        consume(record.offset(), read);
+                    });
+        }
+        partition.expect(
+                result.highWatermark() >= position,
+                () ->
+                        "the partition ends at %d, but a consumer is at %d"
+                                .formatted(result.highWatermark(), position));
+        isAtEnd = position >= result.highWatermark();
+        return Future.succeededFuture();
+    }
+
+    private void consume(long offset, TopicRecord record) {
+        partition.expect(
+                offset >= position,
+                () -> "a consumer at %d got offset %d".formatted(position, offset));
+        if (offset > position) {
+            partition.skip(position, offset);
+        }
+        partition.report(offset, record);
+        position = offset + 1;
+    }
+
+    /** Only a trim may take a consumer's position out of range. */
+    private Future<Void> reset(KafkaLink link) {
+        long start = partition.records.metadata().startOffset();
+        partition.expect(
+                position < start,
+                () ->
+                        "offset %d is out of range, but the partition starts at %d"
+                                .formatted(position, start));
+        var wanted =
+                new ListOffsetsRequestData.ListOffsetsPartition()
+                        .setPartitionIndex(partition.index)
+                        .setTimestamp(ListOffsetsRequest.EARLIEST_TIMESTAMP);
+        var request =
+                new ListOffsetsRequestData()
+                        .setTopics(
+                                List.of(
+                                        new ListOffsetsRequestData.ListOffsetsTopic()
+                                                .setName(partition.topic)
+                                                .setPartitions(List.of(wanted))));
+        return link.send(request, 6, ListOffsetsResponseData.class)
+                .onSuccess(
+                        reply ->
+                                reply.map(data -> data.topics().get(0).partitions().get(0).offset())
+                                        .filter(earliest -> earliest >= 0)
+                                        .ifPresent(this::resetTo))
+                .mapEmpty();
+    }
+
+    private void resetTo(long earliest) {
+        long start = partition.records.metadata().startOffset();
+        partition.expect(
+                earliest <= start,
+                () ->
+                        "the earliest offset is reported as %d instead of %d"
+                                .formatted(earliest, start));
+        position = earliest;
+        epoch = -1;
+    }
+
+    /** Reads to the end, checks the last commit, and commits once more. */
+    void finish() {
+        isAtEnd = false;
+        insist("reach the end", () -> poll().map(polled -> isAtEnd));
+        insist("read its committed offset", commits::verify);
+        insist("commit", () -> commits.commit(position));
+    }
+
+    private void insist(String goal, Supplier<Future<Boolean>> attempt) {
+        for (int step = 0; step < FINAL_STEPS_MAX; step++) {
+            if (partition.records.clients.await(attempt.get())) {
+                return;
+            }
+        }
+        time.fail("a Kafka consumer cannot %s after all faults have ended".formatted(goal));
+    }
+
+    private static @Nullable Buffer bufferOf(@Nullable ByteBuffer bytes) {
+        return bytes == null ? null : Buffer.buffer(Utils.toArray(bytes));
+    }
+}
