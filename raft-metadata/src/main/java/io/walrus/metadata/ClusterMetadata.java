@@ -23,8 +23,8 @@ import org.pcollections.TreePSet;
  *
  * @param clusterId the id of the cluster; empty until the cluster is founded
  * @param version the number of commands applied, including refused ones, plus one for each
- *     partition after the first that was ever created; a restore raises it above the ids in the
- *     backup
+ *     partition after the first that was ever created; a restore raises it above the ids of its
+ *     partitions
  * @param replicationFactor the target number of replicas per segment, if there are enough nodes
  * @param ackQuorum the number of replicas that must store an entry before it is acknowledged, if
  *     the segment has that many
@@ -293,6 +293,15 @@ public record ClusterMetadata(
 
     public Optional<TopicMetadata> topic(String name) {
         return Optional.ofNullable(topics.get(name));
+    }
+
+    /**
+     * Returns whether a partition with this id may still appear, because a later version creates it
+     * or a pending restore has reserved the id.
+     */
+    public boolean mayAppearLater(long topicId) {
+        return topicId > version
+                || restore.filter(pending -> pending.reserves(topicId)).isPresent();
     }
 
     /** Returns all partitions of a topic in order, or an empty list if there is no such topic. */

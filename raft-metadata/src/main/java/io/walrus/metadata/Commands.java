@@ -32,9 +32,7 @@ final class Commands {
     private Commands() {}
 
     static Transition apply(ClusterMetadata state, MetadataCommand command) {
-        if (state.restore().isPresent()
-                && (command instanceof CreateTopic
-                        || command instanceof PartitionCommand.CreatePartitionedTopic)) {
+        if (RestoreCommands.createsReservedTopic(state, command)) {
             return RestoreCommands.refuseCreation(state);
         }
         if (command instanceof FoundCluster found) {
@@ -129,6 +127,12 @@ final class Commands {
         }
         if (command instanceof OperationsCommand.BeginRestore begin) {
             return RestoreCommands.begin(state, begin);
+        }
+        if (command instanceof OperationsCommand.BeginTopicRestore begin) {
+            return RestoreCommands.begin(state, begin);
+        }
+        if (command instanceof OperationsCommand.AbortRestore abort) {
+            return RestoreCommands.abort(state, abort);
         }
         if (command instanceof OperationsCommand.StagePartition stage) {
             return RestoreCommands.stage(state, stage);

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A command that requires {@link FeatureLevel#OPERATIONS}. */
+/** A command that requires {@link FeatureLevel#OPERATIONS}, unless it states a higher level. */
 public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels {
     @Override
     default int featureLevel() {
@@ -89,6 +89,42 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
     }
 
     /**
+     * Begins a {@link PendingRestore} in a cluster that stays in use, and reserves the names and
+     * new ids. The command is refused if one of the topics exists, or another restore is pending.
+     *
+     * @param partitions the number of partitions, including those with the state of groups
+     */
+    record BeginTopicRestore(String backupId, List<String> topics, int partitions)
+            implements OperationsCommand {
+        public BeginTopicRestore {
+            Objects.requireNonNull(backupId, "backupId");
+            topics = List.copyOf(topics);
+            if (topics.isEmpty() || partitions < topics.size()) {
+                throw new IllegalArgumentException(
+                        "a restore must have a topic, and a partition for each, got %d topics and %d partitions"
+                                .formatted(topics.size(), partitions));
+            }
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.RECOVERY;
+        }
+    }
+
+    /** Abandons the pending restore of that backup, if any. The nodes then delete its entries. */
+    record AbortRestore(String backupId) implements OperationsCommand {
+        public AbortRestore {
+            Objects.requireNonNull(backupId, "backupId");
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.RECOVERY;
+        }
+    }
+
+    /**
      * Adds a partition to the pending restore, or replaces it. Segments that were staged before the
      * partition's first one are kept, so a long partition can be staged in several steps.
      *
@@ -98,6 +134,13 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
         public StagePartition {
             Objects.requireNonNull(backupId, "backupId");
             Objects.requireNonNull(partition, "partition");
+        }
+
+        @Override
+        public int featureLevel() {
+            return partition.segments().stream().allMatch(one -> one.loss() == Loss.NONE)
+                    ? FeatureLevel.OPERATIONS
+                    : FeatureLevel.RECOVERY;
         }
     }
 

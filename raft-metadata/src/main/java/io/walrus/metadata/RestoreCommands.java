@@ -2,7 +2,9 @@ package io.walrus.metadata;
 
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.OperationsCommand.AbortRestore;
 import io.walrus.metadata.OperationsCommand.BeginRestore;
+import io.walrus.metadata.OperationsCommand.BeginTopicRestore;
 import io.walrus.metadata.OperationsCommand.FinishRestore;
 import io.walrus.metadata.OperationsCommand.StagePartition;
 import java.util.ArrayList;
@@ -11,10 +13,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/** The rules of the commands that restore a cluster from a backup. */
+/** The rules of the commands that restore a cluster, or some topics, from a backup. */
 final class RestoreCommands {
 
     private RestoreCommands() {}
@@ -43,13 +44,51 @@ final class RestoreCommands {
                                 Math.max(state.epochFloor(), command.epochFloor())));
     }
 
+    /** Like those of other partitions, the new ids are versions that nothing else can use. */
+    static Transition begin(ClusterMetadata state, BeginTopicRestore command) {
+        if (state.restore().isPresent()) {
+            return checkPending(state, command.backupId())
+                    .orElseGet(() -> Commands.unchanged(state));
+        }
+        for (String topic : command.topics()) {
+            if (!TopicName.isValid(topic) || GroupTopic.isOne(topic) || OffsetsTopic.isOne(topic)) {
+                return TopicCommands.invalidName(state, topic);
+            }
+            if (state.topics().containsKey(topic)) {
+                return Commands.refused(
+                        state, RefusalCode.WRONG_STATE, "an unused name", "the topic " + topic);
+            }
+        }
+        var reservation =
+                new PendingRestore.Reservation(
+                        command.topics(), state.version(), state.version() + command.partitions());
+        var pending =
+                new PendingRestore(
+                        command.backupId(), Collections.emptySortedMap(), Optional.of(reservation));
+        return Commands.changed(state.withRestore(Optional.of(pending), reservation.endId() - 1));
+    }
+
+    static Transition abort(ClusterMetadata state, AbortRestore command) {
+        return checkPending(state, command.backupId()).isPresent()
+                ? Commands.unchanged(state)
+                : Commands.changed(state.withRestore(Optional.empty(), state.version()));
+    }
+
     static Transition stage(ClusterMetadata state, StagePartition command) {
         Optional<Transition> refusal = checkPending(state, command.backupId());
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        SortedMap<String, TopicMetadata> staged = state.restore().orElseThrow().partitions();
+        PendingRestore pending = state.restore().orElseThrow();
+        SortedMap<String, TopicMetadata> staged = pending.partitions();
         TopicMetadata part = command.partition();
+        if (!pending.reserves(part.id()) || !pending.reserves(part.name())) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "a name and an id that the restore has reserved",
+                    "%s with id %d".formatted(part.name(), part.id()));
+        }
         var segments = new ArrayList<SegmentMetadata>();
         TopicMetadata before = staged.get(part.name());
         if (before != null) {
@@ -69,7 +108,8 @@ final class RestoreCommands {
         var next =
                 new PendingRestore(
                         command.backupId(),
-                        ClusterMetadata.with(staged, part.name(), part.withSegments(segments)));
+                        ClusterMetadata.with(staged, part.name(), part.withSegments(segments)),
+                        pending.reservation());
         return Objects.equals(before, next.partitions().get(part.name()))
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withRestore(Optional.of(next), state.version()));
@@ -95,8 +135,13 @@ final class RestoreCommands {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        var topics = new TreeMap<>(state.restore().orElseThrow().partitions());
-        topics.replaceAll((name, partition) -> reopened(state, partition));
+        PendingRestore pending = state.restore().orElseThrow();
+        SortedMap<String, TopicMetadata> topics = state.topics();
+        for (TopicMetadata staged : pending.partitions().values()) {
+            TopicMetadata partition =
+                    pending.reservation().isPresent() ? aboveEpochFloor(state, staged) : staged;
+            topics = ClusterMetadata.with(topics, partition.name(), reopened(state, partition));
+        }
         return Commands.changed(
                 state.withRestore(Optional.empty(), state.version())
                         .withTopics(topics, state.lastInitialLeader(), state.epochFloor()));
@@ -111,6 +156,7 @@ final class RestoreCommands {
                         .filter(
                                 segment ->
                                         segment.state() == SegmentState.SEALED
+                                                && !segment.isSealedEmpty()
                                                 && segment.isLost(state))
                         .count();
         if (staged.size() != command.partitions()
@@ -153,6 +199,32 @@ final class RestoreCommands {
                 && partition.partition() < first.partitions();
     }
 
+    /** Requests for a deleted topic of the same name must not match an epoch of this one. */
+    private static TopicMetadata aboveEpochFloor(ClusterMetadata state, TopicMetadata partition) {
+        long raise = Math.max(0, state.epochFloor() + 1 - partition.firstSegment().epoch());
+        return partition.withSegments(
+                partition.segments().stream()
+                        .map(one -> withEpoch(one, one.epoch() + raise))
+                        .toList());
+    }
+
+    private static SegmentMetadata withEpoch(SegmentMetadata segment, long epoch) {
+        return new SegmentMetadata(
+                segment.number(),
+                segment.baseOffset(),
+                segment.state(),
+                epoch,
+                segment.leaderNode(),
+                segment.leaderStore(),
+                segment.leaderBoot(),
+                segment.replicas(),
+                segment.count(),
+                segment.stores(),
+                segment.size(),
+                segment.isUnused(),
+                segment.loss());
+    }
+
     /** Nodes may have restarted or left since the open segment was staged. */
     private static TopicMetadata reopened(ClusterMetadata state, TopicMetadata partition) {
         SegmentMetadata last = partition.lastSegment();
@@ -188,7 +260,21 @@ final class RestoreCommands {
                                         : "an unfinished restore of backup " + pending));
     }
 
+    static boolean createsReservedTopic(ClusterMetadata state, MetadataCommand command) {
+        return state.restore().isPresent()
+                && (command instanceof MetadataCommand.CreateTopic
+                        || command instanceof PartitionCommand.CreatePartitionedTopic)
+                && state.restore().get().reserves(command.about().orElseThrow());
+    }
+
     static Transition refuseCreation(ClusterMetadata state) {
+        if (state.restore().orElseThrow().reservation().isPresent()) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "an unused name",
+                    "an unfinished restore of this topic; wait for 'walrus restore', or abandon it with 'walrus restore --abort'");
+        }
         return Commands.refused(
                 state,
                 RefusalCode.WRONG_STATE,

@@ -7,7 +7,9 @@ import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RemoveNode;
+import io.walrus.metadata.OperationsCommand.AbortRestore;
 import io.walrus.metadata.OperationsCommand.BeginRestore;
+import io.walrus.metadata.OperationsCommand.BeginTopicRestore;
 import io.walrus.metadata.OperationsCommand.DeleteCursor;
 import io.walrus.metadata.OperationsCommand.DropReplica;
 import io.walrus.metadata.OperationsCommand.FinishRestore;
@@ -19,6 +21,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -136,6 +139,72 @@ final class OperationsCommandsTest {
         apply(new CreateTopic("a", Placement.single(1)));
 
         assertThat(refusalOf(BEGIN)).contains("the topic a");
+    }
+
+    @Test
+    void topicRestoreReservesItsNameAndIdsAndKeepsTheOtherTopics() {
+        apply(BEGIN, new StagePartition("b", partition("a", 1, 1)), new FinishRestore("b", 1, 0));
+        var begin = new BeginTopicRestore("t", List.of("a"), 2);
+        assertThat(refusalOf(begin)).contains("the topic a");
+        TopicMetadata deleted = state.topic("a").orElseThrow();
+        apply(new MetadataCommand.DeleteTopic("a", deleted.id()), begin, begin);
+        long id = state.restore().orElseThrow().reservation().orElseThrow().firstId();
+
+        assertThat(refusalOf(new CreateTopic("a", Placement.single(1)))).contains("unfinished");
+        assertThat(refusalOf(new StagePartition("t", deleted))).contains("reserved");
+        assertThat(refusalOf(new StagePartition("t", named("x", id)))).contains("reserved");
+        assertThat(state.mayAppearLater(id + 1)).isTrue();
+        assertThat(state.mayAppearLater(deleted.id())).isFalse();
+        apply(
+                new CreateTopic("x", new Placement(1, List.of(1, 2, 3))),
+                new StagePartition("t", named("a", id)),
+                new StagePartition("t", named(new GroupTopic(id, "g").name(), id + 1)),
+                new AbortRestore("another"),
+                new FinishRestore("t", 2, 0));
+
+        assertThat(state.topics()).hasSize(3);
+        assertThat(state.topic("x").orElseThrow().id()).isGreaterThan(id + 1);
+        assertThat(state.topic("a").orElseThrow().firstSegment().epoch())
+                .isGreaterThan(deleted.epoch());
+    }
+
+    @Test
+    void stagingAGivenUpSegmentRequiresLevel9() {
+        TopicMetadata whole = partition("a", 1, 1);
+        TopicMetadata lacking =
+                whole.withSegments(
+                        List.of(whole.firstSegment().withLoss(Loss.GIVEN_UP), whole.lastSegment()));
+
+        assertThat(new StagePartition("b", whole).featureLevel()).isEqualTo(8);
+        assertThat(new StagePartition("b", lacking).featureLevel()).isEqualTo(9);
+    }
+
+    @Test
+    void topicRestoreKeepsItsFormat() throws IOException {
+        var codec = new MetadataCodec();
+        var begin = new BeginTopicRestore("t", List.of("a"), 2);
+        apply(begin);
+        List<Proposal> proposals =
+                Stream.of(begin, new AbortRestore("t"))
+                        .map(command -> new Proposal(new ProposalId(1, "s1", 9), command))
+                        .toList();
+        try (InputStream log =
+                        getClass().getResourceAsStream("/format-1/commands-topic-restore.jsonl");
+                InputStream snapshot =
+                        getClass().getResourceAsStream("/format-1/state-topic-restore.json")) {
+            byte[] logBytes = log.readAllBytes();
+            byte[] snapshotBytes = snapshot.readAllBytes();
+            assertThat(codec.encodeProposals(proposals)).isEqualTo(logBytes);
+            assertThat(codec.decodeProposals(logBytes)).isEqualTo(proposals);
+            assertThat(codec.encodeState(state)).isEqualTo(snapshotBytes);
+            assertThat(codec.decodeState(snapshotBytes)).isEqualTo(state);
+        }
+    }
+
+    private static TopicMetadata named(String name, long id) {
+        TopicMetadata any = partition(name, 1, 1);
+        return new TopicMetadata(
+                name, id, any.segments(), any.cursor(), any.namedCursors(), any.reads());
     }
 
     @Test

@@ -80,7 +80,7 @@ public final class ClientRequests {
         } else if (TOPIC_WIDE.contains(sent.verb())) {
             router.ask(sent, false, isConnected, answer);
         } else if (sent instanceof PinnedCommand pinned
-                && pinned.topicId() > metadata.view().version()) {
+                && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
             var unused =
                     metadata.catchUp()

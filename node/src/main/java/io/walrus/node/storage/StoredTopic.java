@@ -33,7 +33,7 @@ public record StoredTopic(String name, long id) {
      * in which the topic may be waiting for a restore to finish.
      */
     public boolean isDeletedIn(ClusterMetadata view) {
-        return id <= view.version() && !isIn(view) && view.restore().isEmpty();
+        return !view.mayAppearLater(id) && !isIn(view);
     }
 
     /** The segment of that number. */

@@ -19,13 +19,17 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.BaseJsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
+import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
@@ -60,7 +64,7 @@ public final class MetadataCodec {
     private static final ObjectMapper JSON =
             JsonMapper.builder()
                     .addModule(new Jdk8Module())
-                    .addModule(nodeDefaults())
+                    .addModule(fieldDefaults())
                     .addModule(
                             new SimpleModule("topics")
                                     .addDeserializer(TopicMetadata.class, new TopicReader()))
@@ -74,6 +78,7 @@ public final class MetadataCodec {
                     .addMixIn(MetadataCommand.class, TypeNames.OfCommands.class)
                     .addMixIn(Outcome.class, TypeNames.OfOutcomes.class)
                     .addMixIn(ClusterMetadata.class, TypeNames.OfState.class)
+                    .addMixIn(PendingRestore.class, TypeNames.OfRestores.class)
                     .addMixIn(NodeMetadata.class, TypeNames.OfNodes.class)
                     .addMixIn(SegmentMetadata.class, TypeNames.OfSegments.class)
                     .addMixIn(TopicMetadata.class, TypeNames.OfTopics.class)
@@ -287,17 +292,22 @@ public final class MetadataCodec {
         }
     }
 
-    /** A node that has never moved is written without a Raft name. */
-    private static final class NodeReader extends DelegatingDeserializer {
+    /** Reads a record that is written without one of its fields while that has its default. */
+    private static final class DefaultingReader extends DelegatingDeserializer {
         private static final long serialVersionUID = 1;
 
-        NodeReader(JsonDeserializer<?> fields) {
+        private final String field;
+        private final BaseJsonNode value;
+
+        DefaultingReader(JsonDeserializer<?> fields, String field, BaseJsonNode value) {
             super(fields);
+            this.field = field;
+            this.value = value;
         }
 
         @Override
         protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> fields) {
-            return new NodeReader(fields);
+            return new DefaultingReader(fields, field, value);
         }
 
         @Override
@@ -305,7 +315,7 @@ public final class MetadataCodec {
                 throws IOException {
             JsonNode node = context.readTree(parser);
             if (node instanceof ObjectNode fields) {
-                fields.putIfAbsent("raftName", fields.textNode(""));
+                fields.putIfAbsent(field, value);
             }
             try (JsonParser completed = node.traverse(parser.getCodec())) {
                 completed.nextToken();
@@ -314,7 +324,7 @@ public final class MetadataCodec {
         }
     }
 
-    private static SimpleModule nodeDefaults() {
+    private static SimpleModule fieldDefaults() {
         return new SimpleModule()
                 .setDeserializerModifier(
                         new BeanDeserializerModifier() {
@@ -323,8 +333,13 @@ public final class MetadataCodec {
                                     DeserializationConfig config,
                                     BeanDescription type,
                                     JsonDeserializer<?> fields) {
+                                if (type.getBeanClass() == PendingRestore.class) {
+                                    return new DefaultingReader(
+                                            fields, "reservation", NullNode.getInstance());
+                                }
                                 return type.getBeanClass() == NodeMetadata.class
-                                        ? new NodeReader(fields)
+                                        ? new DefaultingReader(
+                                                fields, "raftName", TextNode.valueOf(""))
                                         : fields;
                             }
                         });

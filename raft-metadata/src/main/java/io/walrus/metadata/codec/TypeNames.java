@@ -40,6 +40,10 @@ final class TypeNames {
                 value = OperationsCommand.StagePartition.class,
                 name = "stage-partition"),
         @JsonSubTypes.Type(value = OperationsCommand.FinishRestore.class, name = "finish-restore"),
+        @JsonSubTypes.Type(
+                value = OperationsCommand.BeginTopicRestore.class,
+                name = "begin-topic-restore"),
+        @JsonSubTypes.Type(value = OperationsCommand.AbortRestore.class, name = "abort-restore"),
         @JsonSubTypes.Type(value = MetadataCommand.FoundCluster.class, name = "found-cluster"),
         @JsonSubTypes.Type(value = MetadataCommand.RegisterNode.class, name = "register-node"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveNode.class, name = "remove-node"),
@@ -106,6 +110,11 @@ final class TypeNames {
                     SortedMap<Integer, KafkaAddress> kafkaAddresses,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore) {}
+
+    /** A restore of the whole cluster is written as level 8 wrote it. */
+    record OfRestores(
+            @JsonInclude(JsonInclude.Include.NON_ABSENT)
+                    Optional<PendingRestore.Reservation> reservation) {}
 
     /** A node that was never moved, likewise. */
     record OfNodes(@JsonInclude(JsonInclude.Include.NON_EMPTY) String raftName) {}
