@@ -1,10 +1,13 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +30,66 @@ final class BackupCalls implements AutoCloseable {
         void run(T item) throws IOException;
     }
 
-    private final ServerConnection connection;
+    /** The connection and the clock. The cluster simulation replaces them. */
+    interface Link {
+        /** Returns the reply, or an error if there was none. */
+        Reply ask(Command command);
+
+        void pause(long millis);
+
+        long nanoTime();
+
+        /** The number of threads that may call at once. */
+        int threads();
+
+        void close();
+    }
+
+    private record ServerLink(ServerConnection connection) implements Link {
+        @Override
+        public Reply ask(Command command) {
+            try {
+                return connection.ask(command);
+            } catch (CliFailure failure) {
+                if (failure.exitCode() != ExitCode.UNREACHABLE
+                        || Thread.currentThread().isInterrupted()) {
+                    throw failure;
+                }
+                return new Reply.Err(ErrorCode.TIMED_OUT, String.valueOf(failure.getMessage()));
+            }
+        }
+
+        @Override
+        public void pause(long millis) {
+            connection.pause(millis);
+        }
+
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
+
+        @Override
+        public int threads() {
+            return THREADS;
+        }
+
+        @Override
+        public void close() {
+            connection.close();
+        }
+    }
+
+    private final Link link;
+    private volatile boolean hasRetried;
 
     /** Takes over the connection. */
     BackupCalls(ServerConnection connection) {
-        this.connection = connection;
+        this(new ServerLink(connection));
+    }
+
+    BackupCalls(Link link) {
+        this.link = link;
     }
 
     /** Returns the reply, or fails the command with its error. */
@@ -43,12 +101,23 @@ final class BackupCalls implements AutoCloseable {
         return StateTable.parse((Reply.Json) call(command));
     }
 
+    /** Returns the name and id of every partition, in the order of their ids. */
+    List<JsonObject> partitions() {
+        var all = new ArrayList<JsonObject>();
+        for (long afterId = 0; ; afterId = all.get(all.size() - 1).getLong("id")) {
+            JsonArray page = json(new BackupCommand.Catalog(afterId)).getJsonArray("partitions");
+            if (page.isEmpty()) {
+                return all;
+            }
+            page.forEach(one -> all.add((JsonObject) one));
+        }
+    }
+
     /** Like {@link #call}, but returns the errors that the caller handles. */
     Reply ask(Command command, Set<ErrorCode> handled) {
-        var patience = new RetryingCalls(connection);
-        patience.begin();
+        long sinceNanos = link.nanoTime();
         while (true) {
-            Reply reply = tryOnce(command);
+            Reply reply = link.ask(command);
             if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
                 return reply;
             }
@@ -57,27 +126,24 @@ final class BackupCalls implements AutoCloseable {
                         ExitCode.REFUSED,
                         "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
             }
-            patience.pauseOrFail(err);
+            if (link.nanoTime() - sinceNanos > RetryingCalls.patienceNanosAfter(err)) {
+                throw ServerConnection.refused(err);
+            }
+            hasRetried = true;
+            link.pause(RetryingCalls.PAUSE_MILLIS);
         }
     }
 
-    private Reply tryOnce(Command command) {
-        try {
-            return connection.ask(command);
-        } catch (CliFailure failure) {
-            if (failure.exitCode() != ExitCode.UNREACHABLE
-                    || Thread.currentThread().isInterrupted()) {
-                throw failure;
-            }
-            return new Reply.Err(ErrorCode.TIMED_OUT, String.valueOf(failure.getMessage()));
-        }
+    /** Whether any request has been repeated, as happens when a node restarts. */
+    boolean hasRetried() {
+        return hasRetried;
     }
 
     /**
      * Runs a task for each item, several at a time. After a failure it starts no more, and throws
      * once the running ones have ended.
      */
-    static <T> void forEach(List<T> items, Task<T> task) throws IOException {
+    <T> void forEach(List<T> items, Task<T> task) throws IOException {
         var next = new AtomicInteger();
         var failures = new ConcurrentLinkedQueue<Throwable>();
         Runnable worker =
@@ -95,7 +161,7 @@ final class BackupCalls implements AutoCloseable {
         Executor threads = work -> new Thread(work, "walrus-backup").start();
         CompletableFuture.allOf(
                         Stream.generate(() -> CompletableFuture.runAsync(worker, threads))
-                                .limit(Math.min(THREADS, items.size()))
+                                .limit(Math.min(link.threads(), items.size()))
                                 .toArray(CompletableFuture<?>[]::new))
                 .join();
         Throwable first = failures.peek();
@@ -110,6 +176,6 @@ final class BackupCalls implements AutoCloseable {
 
     @Override
     public void close() {
-        connection.close();
+        link.close();
     }
 }

@@ -3,7 +3,7 @@ package io.walrus.cli;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.protocol.TopicName;
+import io.walrus.protocol.Partition;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,41 +13,42 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import java.util.zip.Checksum;
 
 /**
- * The contents of one complete backup: everything except the entries, and where those are. The file
- * has a header line, one line for each partition, and a last line with the checksum of the others.
+ * One snapshot: everything except the entries, and which blocks hold those. The file has a header
+ * line, one line for each partition, and a last line with the checksum of the others.
  *
- * @param id differs for every run, so that a restore cannot be resumed with another backup
+ * @param number the number of the snapshot in its directory, which is not part of the file
+ * @param id differs for every run, so that a restore cannot be resumed with another snapshot
  * @param time when the run began
  * @param cluster the settings of the source, as CATALOG returned them
  */
-record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> partitions) {
+record BackupManifest(
+        int number, String id, Instant time, JsonObject cluster, List<Part> partitions) {
 
-    static final int FORMAT = 1;
+    static final int FORMAT = 2;
+    static final String DAMAGED = "is damaged: its checksum does not match";
 
-    /** Consecutive entries of one segment, and their position in a data file. */
-    record Block(int file, long position, int bytes, int entries, long checksum) {
-        JsonArray toJson() {
-            return JsonArray.of(file, position, bytes, entries, checksum);
-        }
+    private static final Pattern INTERNAL = Pattern.compile("__group\\.([0-9]{1,18})\\.(.+)");
 
-        static Block of(JsonArray json) {
-            return new Block(
-                    json.getInteger(0),
-                    json.getLong(1),
-                    json.getInteger(2),
-                    json.getInteger(3),
-                    json.getLong(4));
-        }
-
-        static long entriesIn(List<Block> blocks) {
-            return blocks.stream().mapToLong(Block::entries).sum();
+    /** A group in one partition. */
+    record Group(long partitionId, String name) {
+        /** The name of the topic with the group's state, if the partition had that id. */
+        String topicFor(long id) {
+            return "__group." + id + "." + name;
         }
     }
 
@@ -57,7 +58,7 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
      * @param snapshot the reply to SNAPSHOT
      * @param blocks the blocks of each segment in order, by segment number
      */
-    record Part(JsonObject snapshot, SortedMap<Integer, List<Block>> blocks) {
+    record Part(JsonObject snapshot, SortedMap<Integer, List<BackupBlock>> blocks) {
         String name() {
             return snapshot.getString("name");
         }
@@ -66,19 +67,73 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
             return snapshot.getLong("id");
         }
 
+        String topic() {
+            return Partition.of(name()).topic();
+        }
+
+        boolean isSameAs(Part other) {
+            return id() == other.id() && name().equals(other.name());
+        }
+
+        boolean isInternal() {
+            return BackupManifest.isInternal(name());
+        }
+
+        /** The group whose state it holds, if any. */
+        Optional<Group> group() {
+            return Optional.of(INTERNAL.matcher(name()))
+                    .filter(Matcher::matches)
+                    .map(name -> new Group(Long.parseLong(name.group(1)), name.group(2)))
+                    .filter(group -> group.partitionId() > 0);
+        }
+
+        long entries() {
+            return blocks.values().stream().mapToLong(BackupBlock::entriesIn).sum();
+        }
+
         List<Segment> segments() {
             return snapshot.getJsonArray("segments").stream()
                     .map(json -> new Segment((JsonObject) json))
                     .toList();
         }
 
-        List<Block> blocksOf(Segment segment) {
+        List<BackupBlock> blocksOf(Segment segment) {
             return blocks.getOrDefault(segment.number(), List.of());
+        }
+
+        NavigableMap<Long, BackupBlock> blocksByOffset(Segment segment) {
+            var byOffset = new TreeMap<Long, BackupBlock>();
+            long offset = 0;
+            for (BackupBlock block : blocksOf(segment)) {
+                byOffset.put(offset, block);
+                offset += block.entries();
+            }
+            return byOffset;
+        }
+
+        /** Whether it has as many entries as a segment of another snapshot, which is not empty. */
+        boolean hasAllOf(Segment segment) {
+            return segment.count() > 0
+                    && BackupBlock.entriesIn(blocksOf(segment)) == segment.count();
+        }
+
+        /** The number of entries at the start of a segment for which both have the same blocks. */
+        long sharedEntries(Part other, Segment segment) {
+            List<BackupBlock> own = blocksOf(segment);
+            List<BackupBlock> others = other.blocksOf(segment);
+            int shared = 0;
+            while (shared < Math.min(own.size(), others.size())
+                    && own.get(shared).isSameAs(others.get(shared))) {
+                shared++;
+            }
+            return BackupBlock.entriesIn(own.subList(0, shared));
         }
 
         /** The number of entries that remain to be copied. */
         long missing(Segment segment) {
-            return segment.isLost() ? 0 : segment.count() - Block.entriesIn(blocksOf(segment));
+            return segment.isLost()
+                    ? 0
+                    : segment.count() - BackupBlock.entriesIn(blocksOf(segment));
         }
 
         String describe(Segment segment) {
@@ -99,13 +154,36 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
         boolean isLost() {
             return json.getBoolean("lost", false);
         }
+
+        /** Whether it is lost, and an operator has accepted that. */
+        boolean isGivenUp() {
+            return json.getBoolean("given_up", false);
+        }
+
+        /** Records that the snapshot has the entries, although the cluster has lost them. */
+        void markPresent() {
+            List.of("lost", "given_up", "skipped", "newest_millis").forEach(json::remove);
+        }
+    }
+
+    /** Whether a partition holds the state of a group, or the offsets of Kafka groups. */
+    static boolean isInternal(String partition) {
+        return INTERNAL.matcher(partition).matches();
     }
 
     String clusterId() {
         return cluster.getString("id");
     }
 
-    List<Block> blocks() {
+    BackupManifest withPartitions(List<Part> others) {
+        return new BackupManifest(number, id, time, cluster, others);
+    }
+
+    Map<Long, Part> partitionsById() {
+        return partitions.stream().collect(Collectors.toMap(Part::id, part -> part));
+    }
+
+    List<BackupBlock> blocks() {
         return partitions.stream()
                 .flatMap(part -> part.blocks().values().stream())
                 .flatMap(List::stream)
@@ -123,29 +201,53 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
                 .toList();
     }
 
+    SortedSet<String> topics() {
+        return partitions.stream()
+                .filter(part -> !part.isInternal())
+                .map(Part::topic)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    long entries() {
+        return partitions.stream()
+                .filter(part -> !part.isInternal())
+                .mapToLong(Part::entries)
+                .sum();
+    }
+
+    long bytes() {
+        return blocks().stream().mapToLong(BackupBlock::bytes).sum();
+    }
+
     /** A summary such as "3 topics, 1,200 entries, 1.5 MiB". */
     String summary() {
-        long topics =
-                partitions.stream()
-                        .map(Part::name)
-                        .filter(
-                                name ->
-                                        !TopicName.hasPartition(name)
-                                                && !name.matches("__group\\.\\d+\\..+"))
-                        .count();
-        List<Block> blocks = blocks();
-        long entries =
-                partitions.stream()
-                        .filter(part -> !part.name().matches("__group\\.\\d+\\..+"))
-                        .flatMap(part -> part.blocks().values().stream())
-                        .mapToLong(Block::entriesIn)
-                        .sum();
+        int topics = topics().size();
         return "%,d topic%s, %s, %s"
                 .formatted(
                         topics,
                         topics == 1 ? "" : "s",
-                        EntryWriter.counted(entries),
-                        ByteSize.text(blocks.stream().mapToLong(Block::bytes).sum()));
+                        EntryWriter.counted(entries()),
+                        ByteSize.text(bytes()));
+    }
+
+    /** Text such as "snapshots 1, 2, 5". */
+    static String named(List<Integer> numbers) {
+        if (numbers.isEmpty()) {
+            return "no snapshot";
+        }
+        return numbers.stream()
+                .map(String::valueOf)
+                .collect(
+                        Collectors.joining(
+                                ", ", numbers.size() == 1 ? "snapshot " : "snapshots ", ""));
+    }
+
+    /** A manifest that has only the format, so that an earlier release asks for a newer one. */
+    static byte[] marker() {
+        String header = "{\"walrus_backup\":" + FORMAT + "}\n";
+        var checksum = new CRC32C();
+        checksum.update(header.getBytes(StandardCharsets.UTF_8));
+        return (header + lastLine(checksum)).getBytes(StandardCharsets.UTF_8);
     }
 
     void write(OutputStream file) throws IOException {
@@ -165,7 +267,9 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
                                     blocks.put(
                                             number.toString(),
                                             new JsonArray(
-                                                    list.stream().map(Block::toJson).toList())));
+                                                    list.stream()
+                                                            .map(BackupBlock::toJson)
+                                                            .toList())));
             writeLine(out, new JsonObject().put("snapshot", part.snapshot()).put("blocks", blocks));
         }
         file.write(lastLine(out.getChecksum()).getBytes(StandardCharsets.UTF_8));
@@ -179,27 +283,35 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
         return "{\"crc32c\":" + checksum.getValue() + "}\n";
     }
 
+    static boolean hasValidChecksum(byte[] bytes) {
+        int end = lastLineAt(bytes);
+        var checksum = new CRC32C();
+        checksum.update(bytes, 0, end);
+        return end > 0
+                && lastLine(checksum)
+                        .equals(new String(bytes, end, bytes.length - end, StandardCharsets.UTF_8));
+    }
+
+    private static int lastLineAt(byte[] bytes) {
+        int at = Math.max(0, bytes.length - 1);
+        while (at > 0 && bytes[at - 1] != '\n') {
+            at--;
+        }
+        return at;
+    }
+
     /**
      * @throws IllegalArgumentException with the end of a sentence about the file, if it cannot be
      *     used
      */
-    static BackupManifest read(byte[] bytes) {
-        int end = Math.max(0, bytes.length - 1);
-        while (end > 0 && bytes[end - 1] != '\n') {
-            end--;
-        }
-        var checksum = new CRC32C();
-        checksum.update(bytes, 0, end);
-        if (end == 0
-                || !lastLine(checksum)
-                        .equals(
-                                new String(
-                                        bytes, end, bytes.length - end, StandardCharsets.UTF_8))) {
-            throw new IllegalArgumentException("is damaged: its checksum does not match");
+    static BackupManifest read(int number, byte[] bytes) {
+        if (!hasValidChecksum(bytes)) {
+            throw new IllegalArgumentException(DAMAGED);
         }
         try {
             return parse(
-                    new String(bytes, 0, end, StandardCharsets.UTF_8)
+                    number,
+                    new String(bytes, 0, lastLineAt(bytes), StandardCharsets.UTF_8)
                             .lines()
                             .map(JsonObject::new)
                             .iterator());
@@ -208,28 +320,29 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
                 | NullPointerException
                 | IndexOutOfBoundsException
                 | DateTimeException invalid) {
-            throw new IllegalArgumentException("is not a manifest of format " + FORMAT, invalid);
+            throw new IllegalArgumentException("is not the manifest of a backup", invalid);
         }
     }
 
-    private static BackupManifest parse(Iterator<JsonObject> lines) {
+    private static BackupManifest parse(int number, Iterator<JsonObject> lines) {
         JsonObject header = lines.next();
         int format = header.getInteger("walrus_backup");
-        if (format != FORMAT) {
+        if (format < 1 || format > FORMAT) {
             throw new IllegalArgumentException(
-                    "has format %d, but this release reads only format %d; use a newer release"
+                    "has format %d, but this release reads only formats 1 to %d; use a newer release"
                             .formatted(format, FORMAT));
         }
         var partitions = new ArrayList<Part>();
-        lines.forEachRemaining(line -> partitions.add(parsePart(line)));
+        lines.forEachRemaining(line -> partitions.add(parsePart(line, format)));
         return new BackupManifest(
+                number,
                 header.getString("id"),
                 Instant.parse(header.getString("time")),
                 header.getJsonObject("cluster"),
                 partitions);
     }
 
-    private static Part parsePart(JsonObject line) {
+    private static Part parsePart(JsonObject line, int format) {
         var part = new Part(line.getJsonObject("snapshot"), new TreeMap<>());
         JsonObject blocks = line.getJsonObject("blocks");
         for (String number : blocks.fieldNames()) {
@@ -237,7 +350,7 @@ record BackupManifest(String id, Instant time, JsonObject cluster, List<Part> pa
                     .put(
                             Integer.valueOf(number),
                             blocks.getJsonArray(number).stream()
-                                    .map(json -> Block.of((JsonArray) json))
+                                    .map(json -> BackupBlock.of((JsonArray) json, format))
                                     .toList());
         }
         for (Segment segment : part.segments()) {

@@ -31,17 +31,20 @@ final class BackupProgress implements AutoCloseable {
         this.streams = streams;
         this.task = task;
         this.total = total;
-        this.bar =
-                streams.errIsTerminal() && total > 0
-                        ? new ProgressBarBuilder()
-                                .setTaskName(task)
-                                .setStyle(ProgressBarStyle.ASCII)
-                                .setInitialMax(total)
-                                .setUpdateIntervalMillis(UPDATE_MILLIS)
-                                .setConsumer(
-                                        new ConsoleProgressBarConsumer(streams.err(), BAR_COLUMNS))
-                                .build()
-                        : null;
+        this.bar = streams.errIsTerminal() && total > 0 ? Bars.create(streams, task, total) : null;
+    }
+
+    /** A class of its own, so that the optional library is loaded only on a terminal. */
+    private static final class Bars {
+        static ProgressBar create(CliStreams streams, String task, long total) {
+            return new ProgressBarBuilder()
+                    .setTaskName(task)
+                    .setStyle(ProgressBarStyle.ASCII)
+                    .setInitialMax(total)
+                    .setUpdateIntervalMillis(UPDATE_MILLIS)
+                    .setConsumer(new ConsoleProgressBarConsumer(streams.err(), BAR_COLUMNS))
+                    .build();
+        }
     }
 
     synchronized void step(long entries) {

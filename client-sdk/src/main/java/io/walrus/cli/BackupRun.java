@@ -2,7 +2,6 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.BackupManifest.Block;
 import io.walrus.cli.BackupManifest.Part;
 import io.walrus.cli.BackupManifest.Segment;
 import io.walrus.protocol.BackupCommand;
@@ -11,6 +10,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -25,147 +25,187 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code walrus backup}, which copies what the directory's previous backup lacks.
+ * One run of {@code walrus backup}, which adds a snapshot and changes no earlier one.
  *
  * <p>The state of groups is copied before the topics are even listed. It therefore never refers to
  * an entry or a dead letter that the backup lacks.
  */
 final class BackupRun {
 
-    private static final int READ_BYTES = 512 << 10;
-
     /** How often a partition's copy may be overtaken by the removal of its segments. */
     private static final int SNAPSHOTS_MAX = 20;
 
-    private static final Pattern GROUP_STATE = Pattern.compile("__group\\.([1-9][0-9]{0,17})\\..+");
+    private static final int WARNINGS_MAX = 50;
+
+    /** See the options of {@link CreateBackupCommand}. */
+    record Options(boolean skipsLost, boolean repairs, boolean allowsOtherCluster) {}
 
     private final BackupCalls calls;
+    private final BackupSource source;
     private final BackupDirectory directory;
+    private final BlockStore store;
     private final CliStreams streams;
-    private final boolean skipsLost;
+    private final Options options;
 
-    /**
-     * The previous backup and this one, by partition id. An id is never reused within a cluster.
-     */
+    /** The previous snapshot and this one, by partition id. */
     private final Map<Long, Part> previous = new HashMap<>();
 
     private final SortedMap<Long, Part> parts = new ConcurrentSkipListMap<>();
 
     private final Set<String> deleted = new ConcurrentSkipListSet<>();
-    private final AtomicLong copiedBytes = new AtomicLong();
+    private List<Integer> damaged = List.of();
 
-    BackupRun(BackupCalls calls, BackupDirectory directory, CliStreams streams, boolean skipsLost) {
+    BackupRun(BackupCalls calls, BackupDirectory directory, CliStreams streams, Options options)
+            throws IOException {
         this.calls = calls;
+        this.source = new BackupSource(calls);
         this.directory = directory;
+        this.store = directory.blocks();
         this.streams = streams;
-        this.skipsLost = skipsLost;
+        this.options = options;
     }
 
-    /** Returns the new backup once it is durable. */
-    BackupManifest run() throws IOException {
-        Instant time = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        JsonObject source = catalog(Long.MAX_VALUE).getJsonObject("cluster");
-        Optional<BackupManifest> before = directory.manifest();
-        if (before.isPresent()) {
-            reuse(before.get(), source);
+    /** Returns the new snapshot once it is durable. */
+    BackupManifest run(UUID id, Instant time) throws IOException {
+        String clusterId = cluster().getString("id");
+        Optional<BackupManifest> before = directory.newest(any -> true);
+        before.ifPresent(
+                snapshot -> {
+                    checkMayContinue(snapshot.clusterId(), clusterId);
+                    previous.putAll(snapshot.partitionsById());
+                });
+        var check = new BackupCheck(directory, streams);
+        if (options.repairs()) {
+            check.readAll(directory.numbers());
         }
-        List<Block> kept = before.map(BackupManifest::blocks).orElse(List.of());
-        directory.keepOnly(kept);
+        boolean needsRepair =
+                options.repairs()
+                        || before.map(BackupManifest::number).orElse(0) < directory.nextNumber() - 1
+                        || (before.isPresent() && !check.isComplete(before.get()));
         BackupManifest manifest;
         try {
             copyAll(true);
             copyAll(false);
             dropIncompleteTopics();
-            compact();
-            JsonObject cluster = catalog(Long.MAX_VALUE).getJsonObject("cluster");
-            checkSameCluster(source.getString("id"), cluster);
+            if (needsRepair) {
+                repairEarlierSnapshots();
+                damaged = check.damagedAmong(directory.numbers());
+            }
+            JsonObject cluster = cluster();
+            checkSameHistory(clusterId, cluster);
             manifest =
                     new BackupManifest(
-                            UUID.randomUUID().toString(),
-                            time,
+                            directory.nextNumber(),
+                            id.toString(),
+                            time.truncatedTo(ChronoUnit.SECONDS),
                             cluster,
                             List.copyOf(parts.values()));
         } catch (IOException | RuntimeException failure) {
-            directory.keepOnly(kept);
+            store.discard();
             throw failure;
         }
-        directory.commit(manifest);
-        directory.keepOnly(manifest.blocks());
-        deleted.forEach(
-                topic ->
-                        streams.err()
-                                .println(
-                                        "The topic "
-                                                + topic
-                                                + " was deleted during the backup and is not part of it."));
+        directory.add(manifest);
+        for (String topic : deleted) {
+            streams.err()
+                    .printf(
+                            "The topic %s was deleted during the backup and is not part of it.%n",
+                            topic);
+        }
+        before.ifPresent(snapshot -> warnOfLosses(snapshot, manifest));
         return manifest;
     }
 
-    /** The size of the entries that this run has read from the cluster. */
-    long copiedBytes() {
-        return copiedBytes.get();
+    /** The earlier snapshots that this run found damaged, and could not repair. */
+    List<Integer> damagedSnapshots() {
+        return damaged;
     }
 
-    private JsonObject catalog(long afterId) {
-        JsonObject page = calls.json(new BackupCommand.Catalog(afterId));
+    private JsonObject cluster() {
+        JsonObject page = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         if (page.containsKey("restoring")) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "the cluster has an unfinished restore; finish it with 'walrus restore' first");
         }
-        return page;
+        return page.getJsonObject("cluster");
     }
 
-    private void checkSameCluster(String expected, JsonObject cluster) {
-        if (!expected.equals(cluster.getString("id"))) {
+    /**
+     * Another cluster's snapshots would push this one's out when the directory is pruned. The id of
+     * a recovered cluster extends that of its predecessor.
+     */
+    private void checkMayContinue(String before, String now) {
+        if (!options.allowsOtherCluster() && !now.equals(before) && !now.startsWith(before + "_")) {
             throw new CliFailure(
                     ExitCode.REFUSED,
-                    "%s is for backups of the cluster %s, but this is the cluster %s; choose another directory"
-                            .formatted(directory, expected, cluster.getString("id")));
+                    "%s is for backups of the cluster %s, but this is the cluster %s; choose another directory, or add --allow-other-cluster if this cluster replaces that one"
+                            .formatted(directory, before, now));
         }
     }
 
-    /** Segments with a block in a missing or truncated file are copied again. */
-    private void reuse(BackupManifest before, JsonObject cluster) throws IOException {
-        checkSameCluster(before.clusterId(), cluster);
-        if (cluster.getLong("version") < before.cluster().getLong("version")) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "the backup in %s is newer than the cluster, which may have been started from an old copy of its files; choose another directory"
-                            .formatted(directory));
+    /** While a request was being retried, the nodes may have been started from old copies. */
+    private void checkSameHistory(String clusterId, JsonObject cluster) throws IOException {
+        var replaced =
+                new CliFailure(
+                        ExitCode.REFUSED,
+                        "the cluster was replaced or lost entries during the backup, so no snapshot was made; run the backup again");
+        if (!clusterId.equals(cluster.getString("id"))) {
+            throw replaced;
         }
-        Map<Integer, Long> sizes = directory.fileSizes();
-        for (Part part : before.partitions()) {
-            var whole = new TreeMap<>(part.blocks());
-            whole.values()
-                    .removeIf(
-                            blocks ->
-                                    blocks.stream()
-                                            .anyMatch(
-                                                    block ->
-                                                            sizes.getOrDefault(block.file(), 0L)
-                                                                    < block.position()
-                                                                            + block.bytes()));
-            previous.put(part.id(), new Part(part.snapshot(), whole));
+        if (calls.hasRetried()) {
+            calls.forEach(
+                    List.copyOf(parts.values()),
+                    part -> {
+                        if (!new PartitionCopy(source, store, part).isStillInCluster()) {
+                            throw replaced;
+                        }
+                    });
         }
+    }
+
+    private void repairEarlierSnapshots() throws IOException {
+        for (int number : directory.numbers()) {
+            calls.forEach(
+                    directory
+                            .intactSnapshot(number)
+                            .map(BackupManifest::partitions)
+                            .orElse(List.of()),
+                    earlier -> {
+                        Part part = parts.get(earlier.id());
+                        if (part != null) {
+                            new PartitionCopy(source, store, part).repair(earlier);
+                        }
+                    });
+        }
+    }
+
+    private void warnOfLosses(BackupManifest before, BackupManifest after) {
+        List<String> losses = SnapshotChanges.losses(before, after);
+        if (losses.isEmpty()) {
+            return;
+        }
+        PrintStream err = streams.err();
+        err.printf(
+                "Warning: snapshot %d lacks data that snapshot %d has:%n",
+                after.number(), before.number());
+        losses.stream().limit(WARNINGS_MAX).forEach(loss -> err.println("  " + loss));
+        if (losses.size() > WARNINGS_MAX) {
+            err.printf("  ... and %,d more%n", losses.size() - WARNINGS_MAX);
+        }
+        err.printf(
+                "Until that snapshot is pruned, you can restore a topic with 'walrus restore %s --snapshot %d --topic NAME'.%n",
+                directory, before.number());
     }
 
     /** Takes all snapshots first, so that they are close together in time. */
     private void copyAll(boolean internal) throws IOException {
-        List<JsonObject> listed = list(internal);
-        BackupCalls.forEach(
-                listed,
-                one ->
-                        snapshot(
-                                one.getString("name"),
-                                one.getLong("id"),
-                                previous.get(one.getLong("id"))));
+        List<JsonObject> listed =
+                calls.partitions().stream()
+                        .filter(one -> one.getBoolean("internal") == internal)
+                        .toList();
+        calls.forEach(listed, one -> snapshot(one.getString("name"), one.getLong("id")));
         List<Part> found =
                 listed.stream()
                         .map(one -> parts.get(one.getLong("id")))
@@ -176,29 +216,13 @@ final class BackupRun {
                         .mapToLong(part -> part.segments().stream().mapToLong(part::missing).sum())
                         .sum();
         try (var progress = new BackupProgress(streams, internal ? "groups" : "topics", total)) {
-            BackupCalls.forEach(found, part -> copy(part, progress));
+            calls.forEach(found, part -> copy(part, progress));
         }
     }
 
-    private List<JsonObject> list(boolean internal) {
-        var listed = new ArrayList<JsonObject>();
-        JsonArray page = catalog(0).getJsonArray("partitions");
-        while (!page.isEmpty()) {
-            page.stream()
-                    .map(JsonObject.class::cast)
-                    .filter(one -> one.getBoolean("internal") == internal)
-                    .forEach(listed::add);
-            page =
-                    catalog(page.getJsonObject(page.size() - 1).getLong("id"))
-                            .getJsonArray("partitions");
-        }
-        return listed;
-    }
-
-    /**
-     * Records the partition's current state, with the blocks of an earlier state that still apply.
-     */
-    private void snapshot(String name, long id, @Nullable Part earlier) {
+    /** Records the partition's current state, with the blocks that this run already has. */
+    private void snapshot(String name, long id) {
+        Part copied = parts.get(id);
         Reply reply =
                 calls.ask(
                         new PinnedCommand(
@@ -206,33 +230,39 @@ final class BackupRun {
                         Set.of(ErrorCode.NO_TOPIC));
         if (!(reply instanceof Reply.Json json)) {
             parts.remove(id);
-            if (!GROUP_STATE.matcher(name).matches()) {
+            if (!BackupManifest.isInternal(name)) {
                 deleted.add(Partition.of(name).topic());
             }
             return;
         }
         var part = new Part(StateTable.parse(json), new TreeMap<>());
         for (Segment segment : part.segments()) {
-            List<Block> blocks = earlier == null ? List.of() : earlier.blocksOf(segment);
-            long count = Block.entriesIn(blocks);
-            if (segment.isLost() && count > 0 && count == segment.count()) {
-                segment.json().remove("lost");
-            }
-            if (segment.isLost()) {
-                checkMayBeSkipped(part, segment, earlier);
-            } else if (count > 0 && count <= segment.count()) {
-                part.blocks().put(segment.number(), new ArrayList<>(blocks));
+            List<BackupBlock> blocks = copied == null ? List.of() : copied.blocksOf(segment);
+            if (!segment.isLost()) {
+                if (!blocks.isEmpty() && BackupBlock.entriesIn(blocks) <= segment.count()) {
+                    part.blocks().put(segment.number(), new ArrayList<>(blocks));
+                }
+            } else if (!earlier(part).hasAllOf(segment)) {
+                // Fails before anything is copied.
+                checkMayBeSkipped(part, segment);
             }
         }
         parts.put(id, part);
     }
 
-    private void checkMayBeSkipped(Part part, Segment segment, @Nullable Part earlier) {
-        if (!skipsLost
-                && (earlier == null
-                        || earlier.segments().stream()
-                                .noneMatch(
-                                        one -> one.number() == segment.number() && one.isLost()))) {
+    /** Returns the partition in the previous snapshot, or one without segments. */
+    private Part earlier(Part part) {
+        Part earlier = previous.get(part.id());
+        return earlier != null && earlier.isSameAs(part)
+                ? earlier
+                : new Part(JsonObject.of("segments", JsonArray.of()), new TreeMap<>());
+    }
+
+    private void checkMayBeSkipped(Part part, Segment segment) {
+        if (!options.skipsLost()
+                && !segment.isGivenUp()
+                && earlier(part).segments().stream()
+                        .noneMatch(one -> one.number() == segment.number() && one.isLost())) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "the cluster has lost %s, so no new backup was made; add --skip-lost to back up everything else"
@@ -253,43 +283,21 @@ final class BackupRun {
                         "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
                                 .formatted(part.name()));
             }
-            snapshot(part.name(), part.id(), part);
+            snapshot(part.name(), part.id());
             part = parts.get(part.id());
         }
     }
 
     /** Returns false if the partition or one of its segments no longer exists. */
     private boolean copySegments(Part part, BackupProgress progress) throws IOException {
-        for (Segment segment : part.segments()) {
-            long missing = part.missing(segment);
-            while (missing > 0) {
-                var dump =
-                        new BackupCommand.Dump(
-                                Partition.of(part.name()).name(),
-                                segment.number(),
-                                segment.count() - missing,
-                                READ_BYTES);
-                if (!(calls.ask(
-                                        new PinnedCommand(part.id(), 0, dump),
-                                        Set.of(ErrorCode.NO_TOPIC, ErrorCode.GONE))
-                                instanceof Reply.Batch batch)
-                        || batch.entries().isEmpty()) {
-                    return false;
-                }
-                Block block =
-                        directory.append(
-                                batch.entries()
-                                        .subList(
-                                                0,
-                                                (int) Math.min(missing, batch.entries().size())));
-                part.blocks()
-                        .computeIfAbsent(segment.number(), number -> new ArrayList<>())
-                        .add(block);
-                missing -= block.entries();
-                copiedBytes.addAndGet(block.bytes());
-                progress.step(block.entries());
-            }
+        var copy = new PartitionCopy(source, store, part);
+        if (!copy.copy(earlier(part), progress)) {
+            return false;
         }
+        copy.fillLostSegments(earlier(part));
+        part.segments().stream()
+                .filter(Segment::isLost)
+                .forEach(segment -> checkMayBeSkipped(part, segment));
         return true;
     }
 
@@ -313,6 +321,10 @@ final class BackupRun {
             topic.add(part);
         }
         for (List<Part> topic : byTopic.values()) {
+            if (Partition.of(topic.get(topic.size() - 1).name()).index() >= topic.size()) {
+                // A restore has added the topic between two pages of the catalog.
+                topic.forEach(part -> parts.remove(part.id()));
+            }
             topic.forEach(
                     part ->
                             part.snapshot()
@@ -323,42 +335,9 @@ final class BackupRun {
         }
         parts.values()
                 .removeIf(
-                        part -> {
-                            Matcher group = GROUP_STATE.matcher(part.name());
-                            return group.matches()
-                                    && !parts.containsKey(Long.valueOf(group.group(1)));
-                        });
-    }
-
-    /** Moves the blocks out of files that are mostly unused, so that those files can be deleted. */
-    private void compact() throws IOException {
-        List<List<Block>> segments =
-                parts.values().stream().flatMap(part -> part.blocks().values().stream()).toList();
-        var used = new HashMap<Integer, Long>();
-        segments.forEach(
-                blocks ->
-                        blocks.forEach(
-                                block ->
-                                        used.merge(block.file(), (long) block.bytes(), Long::sum)));
-        Map<Integer, Long> sparse = directory.fileSizes();
-        sparse.entrySet()
-                .removeIf(file -> 2 * used.getOrDefault(file.getKey(), 0L) >= file.getValue());
-        for (List<Block> blocks : segments) {
-            for (int i = 0; i < blocks.size(); i++) {
-                if (sparse.containsKey(blocks.get(i).file())) {
-                    blocks.set(i, moved(blocks.get(i)));
-                }
-            }
-        }
-    }
-
-    private Block moved(Block block) throws IOException {
-        try {
-            return directory.append(directory.read(block));
-        } catch (CliFailure damaged) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    damaged.getMessage() + "; delete that file and run the backup again");
-        }
+                        part ->
+                                part.group()
+                                        .filter(group -> !parts.containsKey(group.partitionId()))
+                                        .isPresent());
     }
 }

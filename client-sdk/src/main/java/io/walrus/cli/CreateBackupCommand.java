@@ -5,6 +5,10 @@ import io.walrus.protocol.FrameParser;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.UUID;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -13,7 +17,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code walrus backup DIR}: copies a running cluster into a directory, or verifies such a copy.
+ * {@code walrus backup DIR}: adds a snapshot of a running cluster to a directory, or verifies the
+ * snapshots.
  */
 @CommandLine.Command(
         name = "backup",
@@ -21,9 +26,9 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The backup has all topics with their entries, cursors, groups and settings. The cluster keeps running. Run the command again to bring the backup up to date: it copies only new entries, and drops those that the cluster has removed. The previous backup stays usable until the new one is complete.",
+            "Each run adds a snapshot of all topics with their entries, cursors, groups and settings. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
             "",
-            "A token needs the admin right on all topics. See also 'walrus restore'."
+            "A token needs the admin right on all topics. See also 'walrus snapshot' and 'walrus restore'."
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class CreateBackupCommand implements Runnable {
@@ -34,13 +39,13 @@ final class CreateBackupCommand implements Runnable {
     @Parameters(
             paramLabel = "DIR",
             description =
-                    "A new or empty directory, or one with an earlier backup of this cluster.")
+                    "A new or empty directory, or one with earlier snapshots of this cluster.")
     private Path dir;
 
     @Option(
             names = "--verify",
             description =
-                    "Read and check the whole backup in DIR instead of making one. This needs no cluster.")
+                    "Read and check all snapshots in DIR instead of making one. This needs no cluster.")
     private boolean verifies;
 
     @Option(
@@ -48,12 +53,26 @@ final class CreateBackupCommand implements Runnable {
             description = "Make the backup even if the cluster has lost segments.")
     private boolean skipsLost;
 
+    @Option(
+            names = "--repair",
+            description =
+                    "Also read all earlier snapshots, and copy their damaged blocks from the cluster again.")
+    private boolean repairs;
+
+    @Option(
+            names = "--allow-other-cluster",
+            description =
+                    "Continue in a directory whose newest snapshot is of another cluster, as after a restore.")
+    private boolean allowsOtherCluster;
+
     @Override
     public void run() {
-        if (verifies && skipsLost) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "--skip-lost cannot be used with --verify, which makes no backup");
+        for (String option : List.of("--skip-lost", "--repair", "--allow-other-cluster")) {
+            if (verifies && spec.findOption(option).<Boolean>getValue()) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        option + " cannot be used with --verify, which makes no backup");
+            }
         }
         WalrusCommand root = WalrusCommand.rootOf(spec);
         try {
@@ -62,19 +81,23 @@ final class CreateBackupCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     verifies
-                            ? "cannot read %s: %s".formatted(dir, BackupDirectory.reason(failure))
-                            : "cannot write the backup to %s: %s; any earlier backup there is still usable"
-                                    .formatted(dir, BackupDirectory.reason(failure)));
+                            ? "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure))
+                            : "cannot write the backup to %s: %s; any earlier snapshots there are still usable"
+                                    .formatted(dir, BackupFiles.reason(failure)));
         }
     }
 
     private BackupManifest verify(WalrusCommand root) throws IOException {
         try (var directory = BackupDirectory.forReading(dir)) {
-            BackupManifest manifest = directory.requireManifest();
-            directory.verify(manifest, root.streams());
+            NavigableSet<Integer> numbers = directory.numbers();
+            new BackupCheck(directory, root.streams()).verify(numbers);
+            BackupManifest manifest = directory.snapshot(numbers.last());
             root.writeLine(
                     "The backup of %s is intact: %s."
                             .formatted(manifest.time(), manifest.summary()));
+            if (numbers.size() > 1) {
+                root.writeLine("All %,d snapshots are intact.".formatted(numbers.size()));
+            }
             return manifest;
         }
     }
@@ -88,13 +111,31 @@ final class CreateBackupCommand implements Runnable {
                         new BackupCalls(
                                 connection.withLimit(
                                         new FrameLimit(FrameParser.FRAME_BYTES_MAX_CEILING, 0)))) {
-            var run = new BackupRun(calls, directory, root.streams(), skipsLost);
-            BackupManifest manifest = run.run();
+            var options = new BackupRun.Options(skipsLost, repairs, allowsOtherCluster);
+            var run = new BackupRun(calls, directory, root.streams(), options);
+            BackupManifest manifest = run.run(UUID.randomUUID(), Instant.now());
             root.writeLine(
                     "Backed up %s (%s new)."
-                            .formatted(manifest.summary(), ByteSize.text(run.copiedBytes())));
+                            .formatted(
+                                    manifest.summary(),
+                                    ByteSize.text(directory.blocks().addedBytes())));
+            root.writeLine("Saved as snapshot %d.".formatted(manifest.number()));
+            reportDamage(root, run.damagedSnapshots());
             return manifest;
         }
+    }
+
+    private void reportDamage(WalrusCommand root, List<Integer> damaged) {
+        if (damaged.isEmpty()) {
+            return;
+        }
+        String text =
+                "the cluster does not have what is needed to repair %s; see 'walrus backup %s --verify' and 'walrus snapshot delete'"
+                        .formatted(BackupManifest.named(damaged), dir);
+        if (repairs) {
+            throw new CliFailure(ExitCode.REFUSED, text);
+        }
+        root.note("Warning: " + text + ".");
     }
 
     static void warnOfLostSegments(WalrusCommand root, BackupManifest manifest) {

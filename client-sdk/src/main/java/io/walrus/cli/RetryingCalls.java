@@ -18,7 +18,7 @@ final class RetryingCalls {
     /** A node may not know a new segment yet. */
     private static final long NEW_SEGMENT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final int PAUSE_MILLIS = 300;
+    static final int PAUSE_MILLIS = 300;
 
     private final ServerConnection connection;
     private final long topicId;
@@ -87,14 +87,18 @@ final class RetryingCalls {
     }
 
     private long patienceNanos(Reply.Err err) {
+        if (unanswered != null) {
+            return unanswered.mayRetry() ? PATIENCE_NANOS : -1;
+        }
+        return patienceNanosAfter(err);
+    }
+
+    /** For how long a request is repeated after this reply; negative if it is not. */
+    static long patienceNanosAfter(Reply.Err err) {
         if (isNodeTooOld(err)) {
             return -1;
         }
-        boolean isPassing =
-                unanswered != null
-                        ? unanswered.mayRetry()
-                        : err.code().mayRetry() || err.code() == ErrorCode.UNKNOWN;
-        if (isPassing) {
+        if (err.code().mayRetry() || err.code() == ErrorCode.UNKNOWN) {
             return PATIENCE_NANOS;
         }
         return err.code() == ErrorCode.NO_SEGMENT ? NEW_SEGMENT_NANOS : -1;

@@ -138,6 +138,7 @@ public final class WalrusCommandLine {
                 .addSubcommand(groupCommand())
                 .addSubcommand(new ClusterCommand())
                 .addSubcommand(new CreateBackupCommand())
+                .addSubcommand(new SnapshotCommand())
                 .addSubcommand(new RestoreBackupCommand())
                 .addSubcommand(new StatCommand(System::nanoTime))
                 .addSubcommand(new BenchCommand())

@@ -38,6 +38,25 @@ public sealed interface BackupCommand extends Command.OfBackups {
     }
 
     /**
+     * Returns the {@link EntriesDigest} of entries as {@link Dump} would return them, so that a
+     * backup can check a block without reading it again.
+     */
+    record Digest(String topic, int segment, long offset, int count)
+            implements BackupCommand, Command.OnRecords {
+        private static final int COUNT_MAX = 1_000_000;
+
+        public Digest {
+            TopicName.check(topic);
+            Range.segment(segment);
+            Range.offset(offset);
+            if (count < 1 || count > COUNT_MAX) {
+                throw new IllegalArgumentException(
+                        "the count must be between 1 and %d, got %d".formatted(COUNT_MAX, count));
+            }
+        }
+    }
+
+    /**
      * Performs one step of a restore.
      *
      * @param step a JSON object that describes the step

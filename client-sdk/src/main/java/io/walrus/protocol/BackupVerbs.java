@@ -45,6 +45,22 @@ final class BackupVerbs {
                                     .number(dump.offset())
                                     .number(dump.maxBytes()));
 
+    static final VerbRow<BackupCommand.Digest> DIGEST =
+            new VerbRow<>(
+                    BackupCommand.Digest.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "DIGEST <topic> <segment> <offset> <count>",
+                    in ->
+                            new BackupCommand.Digest(
+                                    in.name(), in.integer(), in.number(), in.integer()),
+                    (digest, out) ->
+                            out.number(digest.segment())
+                                    .number(digest.offset())
+                                    .number(digest.count()));
+
     static final VerbRow<BackupCommand.Restore> RESTORE =
             new VerbRow<>(
                     BackupCommand.Restore.class,

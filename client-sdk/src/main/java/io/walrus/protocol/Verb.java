@@ -435,7 +435,8 @@ public enum Verb {
     RESTORE(BackupVerbs.RESTORE),
     LOAD(BackupVerbs.LOAD),
     MISSING(LossVerbs.MISSING),
-    GIVEUP(LossVerbs.GIVEUP);
+    GIVEUP(LossVerbs.GIVEUP),
+    DIGEST(BackupVerbs.DIGEST);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

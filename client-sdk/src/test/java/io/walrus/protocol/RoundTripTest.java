@@ -215,6 +215,7 @@ class RoundTripTest {
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
+                Combinators.combine(topic, segment, offset, small).as(BackupCommand.Digest::new),
                 topic.map(text -> new BackupCommand.Restore(Buffer.buffer(text))),
                 Combinators.combine(topic, offset, segment)
                         .as(

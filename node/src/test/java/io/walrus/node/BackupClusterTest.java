@@ -136,11 +136,11 @@ class BackupClusterTest {
                     .until(() -> three.ask("REMOVE 2 force").equals("OK"));
 
             assertThat(three.cli("backup " + early).succeeded().err()).isEmpty();
-            assertThat(three.cli("backup " + late).failedWith(1))
-                    .contains("has lost segment " + lost + " of t", "--skip-lost");
-            assertThat(three.cli("backup --skip-lost " + late).succeeded().err())
+            // The forced removal has given the segment up.
+            assertThat(three.cli("backup " + late).succeeded().err())
                     .contains("lacks segment " + lost + " of t");
-            assertThat(three.cli("backup " + late).succeeded().err()).contains("lacks segment");
+            assertThat(three.cli("backup --skip-lost " + late).succeeded().err())
+                    .contains("lacks segment");
         }
         try (var one = new BackupCluster(dir.resolve("b"), 1)) {
             assertThat(one.cli("restore " + late).succeeded().err()).contains("lacks segment");

@@ -109,7 +109,7 @@ public enum HealthCode {
     RESTORE_UNFINISHED(
             Severity.RISK,
             "A restore from a backup is unfinished",
-            "Wait for 'walrus restore', or run it again"),
+            "Wait for 'walrus restore', run it again, or abandon it with 'walrus restore --abort'"),
     OTHER(
             Severity.RISK,
             "Node {node} reports a problem that this release does not know",

@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -18,6 +19,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Comparator;
@@ -25,10 +27,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Answers CATALOG, SNAPSHOT and DUMP, which read a cluster for a backup and change nothing. */
+/**
+ * Answers CATALOG, SNAPSHOT, DUMP and DIGEST, which read a cluster for a backup and change nothing.
+ */
 final class BackupHandlers {
 
     private static final int PAGE_PARTITIONS_MAX = 2_000;
+    private static final int DIGEST_READ_BYTES = 256 << 10;
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
@@ -81,8 +86,24 @@ final class BackupHandlers {
                         .put("replicas", view.replicationFactor())
                         .put("retention", view.retention().word());
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
-        view.restore().ifPresent(pending -> json.put("restoring", pending.backupId()));
+        json.putNull("restoring_topics");
+        view.restore().ifPresent(pending -> describe(pending, json));
         return new Reply.Json(json.encode());
+    }
+
+    /** Only a restore of the whole cluster is {@code restoring}, which stops a backup. */
+    private static void describe(PendingRestore pending, JsonObject catalog) {
+        if (pending.reservation().isEmpty()) {
+            catalog.put("restoring", pending.backupId());
+            return;
+        }
+        PendingRestore.Reservation reserved = pending.reservation().get();
+        catalog.put(
+                "restoring_topics",
+                new JsonObject()
+                        .put("backup", pending.backupId())
+                        .put("topics", new JsonArray(reserved.topics()))
+                        .put("first_id", reserved.firstId()));
     }
 
     /**
@@ -139,23 +160,62 @@ final class BackupHandlers {
     }
 
     void dump(TopicMetadata topic, BackupCommand.Dump dump, RoutedRequest request) {
-        var raw = new Command.Raw(dump.topic(), dump.segment(), dump.offset(), dump.maxBytes());
         forwarder.toHolder(
                 request,
                 topic,
                 dump.segment(),
                 Reply.empty(),
-                segment -> {
-                    var reply = new CompletableFuture<Reply>();
-                    replicas.raw(topic, raw, reply::complete);
-                    return reply.thenApply(found -> requireEntries(segment, dump.offset(), found));
-                });
+                segment ->
+                        read(topic, segment, dump.offset(), dump.maxBytes())
+                                .thenApply(batch -> batch));
+    }
+
+    void digest(TopicMetadata topic, BackupCommand.Digest range, RoutedRequest request) {
+        forwarder.toHolder(
+                request,
+                topic,
+                range.segment(),
+                digestReply(new EntriesDigest()),
+                segment ->
+                        digest(topic, segment, range.offset(), range.count(), new EntriesDigest()));
+    }
+
+    /** Holds one read in memory at a time. */
+    private CompletionStage<Reply> digest(
+            TopicMetadata topic,
+            StoredSegment segment,
+            long offset,
+            int count,
+            EntriesDigest digest) {
+        return read(topic, segment, offset, DIGEST_READ_BYTES)
+                .thenCompose(
+                        batch -> {
+                            int read = Math.min(count, batch.entries().size());
+                            batch.entries().subList(0, read).forEach(digest::add);
+                            return read == count
+                                    ? CompletableFuture.completedStage(digestReply(digest))
+                                    : digest(topic, segment, offset + read, count - read, digest);
+                        });
+    }
+
+    private static Reply digestReply(EntriesDigest digest) {
+        return new Reply.Json(JsonObject.of("sha256", digest.finish()).encode());
+    }
+
+    private CompletionStage<Reply.Batch> read(
+            TopicMetadata topic, StoredSegment segment, long offset, int bytesMax) {
+        var reply = new CompletableFuture<Reply>();
+        replicas.raw(
+                topic,
+                new Command.Raw(topic.name(), segment.number(), offset, bytesMax),
+                reply::complete);
+        return reply.thenApply(found -> requireEntries(segment, offset, found));
     }
 
     /** A failure, unlike an error reply, sends the request on to the next replica. */
-    private static Reply requireEntries(StoredSegment segment, long offset, Reply found) {
-        if (found instanceof Reply.Batch) {
-            return found;
+    private static Reply.Batch requireEntries(StoredSegment segment, long offset, Reply found) {
+        if (found instanceof Reply.Batch batch) {
+            return batch;
         }
         throw new RefusedException(
                 found instanceof Reply.Err err

@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.ReadRule;
@@ -55,7 +56,7 @@ final class PartitionSnapshot {
                             .put("number", segment.number())
                             .put("epoch", segment.epoch())
                             .put("count", isOpen ? openCount : segment.count().orElse(0));
-            segments.add(!isOpen && segment.isLost(view) ? json.put("lost", true) : json);
+            segments.add(!isOpen && segment.isLost(view) ? markLost(json, segment) : json);
         }
         var json =
                 new JsonObject()
@@ -85,6 +86,16 @@ final class PartitionSnapshot {
         return json;
     }
 
+    /** The time lets a backup check that the entries which it already has are this segment's. */
+    private static JsonObject markLost(JsonObject json, SegmentMetadata segment) {
+        json.put("lost", true);
+        if (segment.isGivenUp()) {
+            json.put("given_up", true).put("skipped", segment.loss() == Loss.SKIPPED);
+        }
+        segment.size().ifPresent(size -> json.put("newest_millis", size.newestMillis()));
+        return json;
+    }
+
     private static JsonObject write(CursorPosition place) {
         return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
     }
@@ -95,11 +106,13 @@ final class PartitionSnapshot {
      * new one.
      *
      * @param next the placement of the open segment
+     * @param givesUp whether the segments that the backup lacks are marked as given up, which
+     *     requires {@link io.walrus.metadata.FeatureLevel#RECOVERY}
      * @throws RuntimeException if a field is missing or invalid
      */
-    static TopicMetadata read(JsonObject json, Placement next) {
+    static TopicMetadata read(JsonObject json, Placement next, boolean givesUp) {
         String name = TopicName.check(json.getString("name"));
-        List<SegmentMetadata> segments = segments(json, next);
+        List<SegmentMetadata> segments = segments(json, next, givesUp);
         JsonObject settings = json.getJsonObject("settings");
         var configs = new TreeMap<String, String>();
         settings.getJsonObject("configs")
@@ -153,12 +166,13 @@ final class PartitionSnapshot {
         return place;
     }
 
-    private static List<SegmentMetadata> segments(JsonObject snapshot, Placement next) {
+    private static List<SegmentMetadata> segments(
+            JsonObject snapshot, Placement next, boolean givesUp) {
         var segments = new ArrayList<SegmentMetadata>();
         long base = snapshot.getLong("base_offset");
         for (Object json : snapshot.getJsonArray("segments")) {
             SegmentMetadata sealed = sealed((JsonObject) json, base);
-            segments.add(sealed);
+            segments.add(givesUp ? sealed.withLoss(lossOf((JsonObject) json)) : sealed);
             base = sealed.endOffset().orElseThrow();
         }
         SegmentMetadata last = segments.get(segments.size() - 1);
@@ -179,6 +193,13 @@ final class PartitionSnapshot {
                         next.replicas(),
                         OptionalLong.empty()));
         return segments;
+    }
+
+    private static Loss lossOf(JsonObject segment) {
+        if (!segment.getBoolean("lost", false)) {
+            return Loss.NONE;
+        }
+        return segment.getBoolean("skipped", false) ? Loss.SKIPPED : Loss.GIVEN_UP;
     }
 
     private static SegmentMetadata sealed(JsonObject json, long base) {

@@ -150,6 +150,7 @@ public final class ReplyMemory {
         return command instanceof Command.Get
                         || command instanceof Command.Peek
                         || command instanceof Command.Fetch
+                        || command instanceof BackupCommand.Digest
                 ? 1
                 : 0;
     }

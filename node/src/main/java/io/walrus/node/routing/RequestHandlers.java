@@ -100,6 +100,7 @@ final class RequestHandlers {
         var backups = new BackupHandlers(forwarder, metadata, reads, cursors, replicas);
         on(BackupCommand.Snapshot.class, backups::snapshot);
         on(BackupCommand.Dump.class, backups::dump);
+        on(BackupCommand.Digest.class, backups::digest);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
         on(RecordCommand.Commits.class, commits::commits);
         on(RecordCommand.KafkaGroups.class, commits::groups);
@@ -275,7 +276,8 @@ final class RequestHandlers {
             setPartitions(parts, request);
         } else if (topic.isEmpty()) {
             request.answer().accept(Reply.Err.unknownTopic(command.topic()));
-        } else if (Math.max(request.pin().topicId(), request.pin().groupId()) > view.version()) {
+        } else if (view.mayAppearLater(
+                Math.max(request.pin().topicId(), request.pin().groupId()))) {
             runAfterCatchingUp(request);
         } else if (request.pin().topicId() != 0 && request.pin().topicId() != topic.get().id()) {
             request.answer().accept(deletedTopic(request));
@@ -297,12 +299,12 @@ final class RequestHandlers {
         metadata.catchUp()
                 .thenAccept(
                         isUpToDate -> {
-                            long version = metadata.view().version();
+                            ClusterMetadata view = metadata.view();
                             if (!isUpToDate) {
                                 forwarder.answer(request, Refusals.unreachable());
-                            } else if (request.pin().topicId() > version) {
+                            } else if (view.mayAppearLater(request.pin().topicId())) {
                                 request.answer().accept(deletedTopic(request));
-                            } else if (request.pin().groupId() > version) {
+                            } else if (view.mayAppearLater(request.pin().groupId())) {
                                 request.answer().accept(deletedGroup(request));
                             } else {
                                 run(request);

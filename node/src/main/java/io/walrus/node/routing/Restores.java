@@ -7,6 +7,8 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OperationsCommand;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
@@ -66,11 +68,12 @@ final class Restores {
         if (isForwarded) {
             return checkEmptyHere();
         }
+        JsonObject step;
         MetadataCommand command;
         int partitions;
         try {
-            var step = new JsonObject(request.step());
-            command = commandOf(step);
+            step = new JsonObject(request.step());
+            command = commandOf(step, true);
             partitions = step.getInteger("partitions", 0);
         } catch (RefusedException notNow) {
             throw notNow;
@@ -80,18 +83,36 @@ final class Restores {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
+        if (command instanceof OperationsCommand.BeginRestore) {
+            checkLimit("the backup has", partitions);
+            return begin(request, command);
+        }
+        if (command instanceof OperationsCommand.BeginTopicRestore) {
+            checkLimit(
+                    "the cluster would have", (long) metadata.view().topics().size() + partitions);
+        }
+        return metadata.propose(command)
+                .thenCompose(
+                        outcome ->
+                                command instanceof OperationsCommand.StagePartition
+                                                && outcome instanceof Outcome.Refused refused
+                                                && refused.code() == RefusalCode.NODE_TOO_OLD
+                                        // Level 8 can restore a lost segment too, only without the
+                                        // mark.
+                                        ? propose(commandOf(step, false))
+                                        : CompletableFuture.completedStage(replyTo(outcome)));
+    }
+
+    private void checkLimit(String subject, long partitions) {
         if (partitions > topicsMax) {
             throw new RefusedException(
                     ErrorCode.AT_LIMIT,
-                    "the backup has %d partitions and this node's limit is %d; restart the nodes with a higher --topics-max"
-                            .formatted(partitions, topicsMax));
+                    "%s %d partitions and this node's limit is %d; restart the nodes with a higher --topics-max"
+                            .formatted(subject, partitions, topicsMax));
         }
-        return command instanceof OperationsCommand.BeginRestore
-                ? begin(request, command)
-                : propose(command);
     }
 
-    private MetadataCommand commandOf(JsonObject step) {
+    private MetadataCommand commandOf(JsonObject step, boolean givesUp) {
         String backupId = step.getString("backup");
         return switch (step.getString("step")) {
             case "begin" -> {
@@ -103,6 +124,12 @@ final class Restores {
                         cluster.getInteger("replicas"),
                         PartitionSnapshot.rule(cluster.getString("retention")));
             }
+            case "begin-topics" ->
+                    new OperationsCommand.BeginTopicRestore(
+                            backupId,
+                            step.getJsonArray("topics").stream().map(String.class::cast).toList(),
+                            step.getInteger("partitions"));
+            case "abort" -> new OperationsCommand.AbortRestore(backupId);
             case "stage" -> {
                 JsonObject snapshot = step.getJsonObject("snapshot");
                 Placement next =
@@ -111,7 +138,7 @@ final class Restores {
                                 snapshot.getString("name"),
                                 0);
                 yield new OperationsCommand.StagePartition(
-                        backupId, PartitionSnapshot.read(snapshot, next));
+                        backupId, PartitionSnapshot.read(snapshot, next, givesUp));
             }
             case "finish" ->
                     new OperationsCommand.FinishRestore(
@@ -119,7 +146,8 @@ final class Restores {
                             step.getInteger("partitions"),
                             step.getInteger("lost_segments"));
             default ->
-                    throw new IllegalArgumentException("the step must be begin, stage or finish");
+                    throw new IllegalArgumentException(
+                            "the step must be begin, begin-topics, stage, finish or abort");
         };
     }
 
@@ -155,13 +183,13 @@ final class Restores {
     }
 
     private CompletionStage<Reply> propose(MetadataCommand command) {
-        return metadata.propose(command)
-                .thenApply(
-                        outcome ->
-                                outcome.isApplied()
-                                        ? Reply.ok()
-                                        : Refusals.ofNewFeature(
-                                                outcome, "it is safe to repeat the request"));
+        return metadata.propose(command).thenApply(Restores::replyTo);
+    }
+
+    private static Reply replyTo(Outcome outcome) {
+        return outcome.isApplied()
+                ? Reply.ok()
+                : Refusals.ofNewFeature(outcome, "it is safe to repeat the request");
     }
 
     /**
@@ -169,13 +197,14 @@ final class Restores {
      */
     CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
         ClusterMetadata known = metadata.view();
-        return (known.restore().isPresent() ? CompletableFuture.completedStage(known) : upToDate())
+        return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
                 .thenCompose(
                         view -> {
-                            if (view.restore().isEmpty()) {
+                            if (!isReserved(load, view)) {
                                 throw new RefusedException(
                                         ErrorCode.BAD_REQUEST,
-                                        "LOAD requires a restore in progress, and there is none");
+                                        "LOAD requires a restore in progress, and there is none for %s with id %d"
+                                                .formatted(load.partition(), load.topicId()));
                             }
                             return isForwarded
                                     ? loadHere(load)
@@ -189,6 +218,14 @@ final class Restores {
                                                     () -> loadHere(load))
                                             .thenApply(Restores::combine);
                         });
+    }
+
+    /** LOAD must never write into a topic that is in use. */
+    private static boolean isReserved(BackupCommand.Load load, ClusterMetadata view) {
+        return view.restore()
+                .filter(pending -> pending.reserves(load.topicId()))
+                .filter(pending -> pending.reserves(ClientRequests.storedName(load.partition())))
+                .isPresent();
     }
 
     private CompletionStage<Reply> loadHere(BackupCommand.Load load) {
