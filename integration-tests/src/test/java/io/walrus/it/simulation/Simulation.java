@@ -39,11 +39,16 @@ final class Simulation {
     private final List<Workers> groups = new ArrayList<>();
     private final List<RecordClients> partitions = new ArrayList<>();
     private final List<KafkaPartition> kafka = new ArrayList<>();
+    private final Optional<Backups> backups;
 
-    private Simulation(Timeline time) {
+    private Simulation(Timeline time, boolean hasBackups) {
         this.time = time;
         this.cluster = new Cluster(time, Setup.choose(time));
         this.clients = new Clients(cluster);
+        this.backups =
+                hasBackups && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                        ? Optional.of(new Backups(clients))
+                        : Optional.empty();
     }
 
     /**
@@ -52,7 +57,7 @@ final class Simulation {
     static Result run(long seed, Optional<Consumer<String>> trace) {
         var time = new Timeline(seed, trace);
         ProductionLog.follow(time);
-        var simulation = new Simulation(time);
+        var simulation = new Simulation(time, seed % 7 == 1);
         time.note(simulation.cluster.setup.toString());
         try {
             simulation.run(seed % 3 != 0, seed % 5 == 4);
@@ -64,6 +69,7 @@ final class Simulation {
                             ? String.valueOf(thrown.getMessage())
                             : stack.toString());
         }
+        simulation.backups.ifPresent(Backups::close);
         return new Result(
                 seed,
                 simulation.cluster.setup,
@@ -90,6 +96,7 @@ final class Simulation {
                 hasDelays && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
                         ? Optional.of(new Jobs(clients, "reminders", Setup.REPLICAS))
                         : Optional.empty();
+        backups.ifPresent(Backups::start);
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
@@ -105,6 +112,7 @@ final class Simulation {
         kafka.forEach(KafkaPartition::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         jobs.ifPresent(Jobs::check);
+        backups.ifPresent(Backups::check);
         convergence.await();
         NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));

@@ -1,6 +1,7 @@
 package io.walrus.node.protocol;
 
 import io.walrus.node.routing.Router;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
@@ -34,6 +35,11 @@ public final class SessionlessRequests {
                     bulk, (one, reply) -> router.ask(one, isPeer, () -> true, reply), answer);
         } else if (command instanceof LossCommand loss) {
             router.losses().answer(loss, answer);
+        } else if (command instanceof BackupCommand backup
+                && !(command instanceof Command.OnTopic)) {
+            router.backup(backup, isPeer, answer);
+        } else if (!isPeer && command.unpinned() instanceof BackupCommand) {
+            router.clients().ask((Command.OnTopic) command, () -> true, answer);
         } else if (command instanceof Command.Register register) {
             router.register(register.topic(), answer);
         } else {

@@ -1,0 +1,216 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.BackupCommands;
+import io.walrus.cli.BackupCommands.Result;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * An operator who backs up the whole cluster during the faults, and restores one topic. Each
+ * snapshot must have every entry of that topic that was acknowledged before its run began, at the
+ * same place and offset and with the same time, whatever later runs do.
+ */
+final class Backups implements AutoCloseable {
+
+    private static final String TOPIC = "ledger";
+    private static final int KEPT_SNAPSHOTS = 3;
+    private static final int COMMAND_MILLIS_MAX = 300_000;
+
+    private final Clients clients;
+    private final Timeline time;
+    private final Path dir;
+    private final BackupCommands commands;
+    private final Map<CursorPosition, String> acknowledged = new HashMap<>();
+
+    /** What was acknowledged before each snapshot's run began. */
+    private final NavigableMap<Integer, Map<CursorPosition, String>> promised = new TreeMap<>();
+
+    /** The snapshots whose restore has been started, and may have failed. */
+    private final NavigableMap<Integer, Result> restores = new TreeMap<>();
+
+    private int values;
+
+    Backups(Clients clients) {
+        this.clients = clients;
+        this.time = clients.time;
+        try {
+            dir = Files.createTempDirectory("walrus-simulated-backup");
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+        commands = new BackupCommands(dir);
+    }
+
+    void start() {
+        clients.insist(new Command.Register(TOPIC));
+        clients.repeat(400, this::append);
+        clients.repeat(6_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
+        clients.repeat(
+                3_000,
+                () -> promised.isEmpty() || time.chance(0.6) ? backUp() : restore(nextToRestore()));
+    }
+
+    private Future<?> append() {
+        String value = "e" + ++values;
+        return clients.connect()
+                .send(new Command.Append(TOPIC, Buffer.buffer(value)))
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Place at) {
+                                acknowledged.put(
+                                        new CursorPosition(at.segment(), at.offset()), value);
+                            }
+                        });
+    }
+
+    private Future<Result> backUp() {
+        Map<CursorPosition, String> before = Map.copyOf(acknowledged);
+        return BlockingClient.start(clients, commands::backUp)
+                .onSuccess(
+                        result -> {
+                            time.note("the backup ends with snapshot " + result.snapshot());
+                            if (result.isDone()) {
+                                promised.put(result.snapshot(), before);
+                            }
+                            if (result.messages().contains("lost or replaced")
+                                    || result.messages().contains("was replaced")) {
+                                time.fail("a backup reports a loss: " + result.messages());
+                            }
+                        });
+    }
+
+    /** A restore that has failed is resumed first. */
+    private int nextToRestore() {
+        return restores.isEmpty() || isRestored(restores.lastKey())
+                ? promised.lastKey()
+                : restores.lastKey();
+    }
+
+    private boolean isRestored(int snapshot) {
+        return clients.idOf(nameFor(snapshot)).isPresent();
+    }
+
+    private static String nameFor(int snapshot) {
+        return TOPIC + "-" + snapshot;
+    }
+
+    private Future<Result> restore(int snapshot) {
+        Map<String, String> names = Map.of(TOPIC, nameFor(snapshot));
+        return BlockingClient.start(clients, link -> commands.restore(link, snapshot, names))
+                .onSuccess(result -> restores.put(snapshot, result));
+    }
+
+    /** Call it after the faults, when every command must succeed. */
+    void check() {
+        if (!restores.isEmpty() && !isRestored(restores.lastKey())) {
+            succeed(restore(restores.lastKey()));
+        }
+        succeed(backUp());
+        succeed(Future.succeededFuture(commands.prune(KEPT_SNAPSHOTS)));
+        int oldest = Math.max(1, promised.lastKey() - KEPT_SNAPSHOTS + 1);
+        if (!isRestored(oldest)) {
+            succeed(restore(oldest));
+        }
+        Map<CursorPosition, StoredRecord> source = read(clients, TOPIC);
+        restores.keySet().forEach(one -> compare(one, read(clients, nameFor(one)), source));
+        if (time.chance(0.3)) {
+            restoreIntoNewCluster(time.between(oldest, promised.lastKey()), source);
+        }
+    }
+
+    private void restoreIntoNewCluster(int snapshot, Map<CursorPosition, StoredRecord> source) {
+        var cluster = new Cluster(time, clients.cluster.setup);
+        var others = new Clients(cluster);
+        cluster.start();
+        new Convergence(cluster).await();
+        succeed(BlockingClient.start(others, link -> commands.restore(link, snapshot, Map.of())));
+        compare(snapshot, read(others, TOPIC), source);
+        new Convergence(cluster).await();
+        cluster.machines.forEach(Machine::kill);
+    }
+
+    private void succeed(Future<Result> command) {
+        if (!time.runUntil(command::isComplete, COMMAND_MILLIS_MAX) || command.failed()) {
+            throw new AssertionError("a backup command did not finish: " + command);
+        } else if (!command.result().isDone()) {
+            throw new AssertionError("a backup command failed: " + command.result().messages());
+        }
+    }
+
+    private void compare(
+            int snapshot,
+            Map<CursorPosition, StoredRecord> restored,
+            Map<CursorPosition, StoredRecord> source) {
+        new TreeMap<>(Objects.requireNonNull(promised.get(snapshot)))
+                .forEach(
+                        (place, value) -> {
+                            StoredRecord found = restored.get(place);
+                            if (found == null
+                                    || !value.equals(found.record().payload().toString())) {
+                                time.fail(
+                                        "snapshot %d has %s at %s instead of the acknowledged %s"
+                                                .formatted(snapshot, found, place, value));
+                            }
+                        });
+        restored.forEach(
+                (place, found) -> {
+                    if (!found.equals(source.get(place))) {
+                        time.fail(
+                                "snapshot %d has %s at %s, but the cluster has %s"
+                                        .formatted(snapshot, found, place, source.get(place)));
+                    }
+                });
+    }
+
+    /** Reads a whole topic. */
+    static NavigableMap<CursorPosition, StoredRecord> read(Clients clients, String topic) {
+        var records = new TreeMap<CursorPosition, StoredRecord>();
+        for (CursorPosition from = CursorPosition.START; ; ) {
+            var batch =
+                    (Reply.Batch)
+                            clients.insist(
+                                    new RecordCommand.Read(
+                                            topic, from.segment(), from.offset(), 1 << 20));
+            long offset = batch.nextOffset() - batch.entries().size();
+            for (Buffer entry : batch.entries()) {
+                records.put(
+                        new CursorPosition(batch.nextSegment(), offset++),
+                        StoredRecord.decode(entry));
+            }
+            var next = new CursorPosition(batch.nextSegment(), batch.nextOffset());
+            if (next.equals(from)) {
+                return records;
+            }
+            from = next;
+        }
+    }
+
+    @Override
+    public void close() {
+        try (Stream<Path> all = Files.walk(dir)) {
+            List<Path> files = all.sorted(Comparator.reverseOrder()).toList();
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}
