@@ -21,6 +21,7 @@ public final class NodeUnderTest implements AutoCloseable {
 
     private static final Pattern CLIENTS = Pattern.compile("\\s+clients\\s+\\S+:(\\d+)");
     private static final Pattern RAFT = Pattern.compile("\\s+raft\\s+\\S+:(\\d+)\\s.*");
+    private static final Pattern KAFKA = Pattern.compile("\\s+kafka\\s+\\S+:(\\d+)");
     private static final Pattern READY_END = Pattern.compile("\\s+stop it with .*");
     private static final long SECONDS_MAX = 60;
     private static final long DUMP_NANOS_MAX = 10_000_000_000L;
@@ -146,6 +147,10 @@ public final class NodeUnderTest implements AutoCloseable {
 
     public int raftPort() {
         return portOf(RAFT);
+    }
+
+    public int kafkaPort() {
+        return portOf(KAFKA);
     }
 
     private int portOf(Pattern line) {

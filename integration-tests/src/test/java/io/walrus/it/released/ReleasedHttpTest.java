@@ -2,6 +2,7 @@ package io.walrus.it.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.it.kafka.KafkaClients;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,6 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
@@ -43,14 +47,29 @@ class ReleasedHttpTest {
     @Parameter private Release release;
 
     @BeforeParameterizedClassInvocation
-    static void startNodeThatHasDoneSomeWork(Release release) throws IOException {
-        node = JarNode.start(dir.resolve(release.commit()), Map.of(), List.of());
+    static void startNodeThatHasDoneSomeWork(Release release) throws Exception {
+        List<String> lines = release.lines("http.txt");
+        boolean usesKafka = lines.stream().anyMatch(line -> line.startsWith("kafka "));
+        List<String> flags = usesKafka ? List.of("--kafka-port", "0") : List.of();
+        node = JarNode.start(dir.resolve(release.commit()), Map.of(), flags);
         try (var connection = new WireConnection(node.clientPort())) {
-            for (String line : release.lines("http.txt")) {
+            for (String line : lines) {
                 if (line.startsWith("> ")) {
                     assertThat(connection.ask(line.substring(2))).isEqualTo("OK");
+                } else if (line.startsWith("kafka ")) {
+                    String[] words = line.split(" ");
+                    commitFirstOffset(words[1], words[2]);
                 }
             }
+        }
+    }
+
+    private static void commitFirstOffset(String group, String topic) throws Exception {
+        try (Admin admin = new KafkaClients("127.0.0.1:" + node.process().kafkaPort()).admin()) {
+            admin.alterConsumerGroupOffsets(
+                            group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
         }
     }
 

@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 
 /**
  * Bodies of frames as a person writes them: {@code <entry hello>} is one entry of a batch with its
- * length, {@code <9 entries>} are nine of one letter, {@code <0x00ff>} are bytes, and {@code <>} is
- * nothing, where a line would else end with a space. {@code <receipt 1 4 2 hello>} is an entry that
- * starts with a receipt: segment 1, offset 4, second delivery. Inside an entry, {@code \n} is a
- * line feed.
+ * length, {@code <9 entries>} are nine of one letter, {@code <0x00 ff01>} are bytes, and {@code <>}
+ * is nothing, where a line would else end with a space. {@code <receipt 1 4 2 hello>} is an entry
+ * that starts with a receipt: segment 1, offset 4, second delivery. Inside an entry, {@code \n} is
+ * a line feed.
  *
  * <p>Made into text in which each character is one byte.
  */
@@ -22,7 +22,7 @@ final class WireText {
 
     private static final Pattern WRITTEN =
             Pattern.compile(
-                    "<(entry ([^>]*)|(\\d+) entries|0x([0-9a-f]+)|receipt (\\d+) (\\d+) (\\d+) ?([^>]*)|)>");
+                    "<(entry ([^>]*)|(\\d+) entries|0x([0-9a-f ]+)|receipt (\\d+) (\\d+) (\\d+) ?([^>]*)|)>");
 
     private WireText() {}
 
@@ -50,7 +50,7 @@ final class WireText {
         }
         return found.group(4) == null
                 ? ""
-                : new String(HexFormat.of().parseHex(found.group(4)), ISO_8859_1);
+                : new String(HexFormat.of().parseHex(found.group(4).replace(" ", "")), ISO_8859_1);
     }
 
     /**

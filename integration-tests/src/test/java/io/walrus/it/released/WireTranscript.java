@@ -1,5 +1,7 @@
 package io.walrus.it.released;
 
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +29,9 @@ final class WireTranscript implements AutoCloseable {
     private final Map<String, JarNode> nodes = new HashMap<>();
     private final Map<String, WireConnection> connections = new LinkedHashMap<>();
     private final List<String> faults = new ArrayList<>();
+    private final Map<String, String> kept = new HashMap<>();
     private String repeated = "";
+    private String lastReply = "";
 
     /**
      * @param dir where the nodes' data goes
@@ -61,6 +65,9 @@ final class WireTranscript implements AutoCloseable {
         }
         String name = step.group(1) + step.group(2);
         String text = step.group(4);
+        for (Map.Entry<String, String> value : kept.entrySet()) {
+            text = text.replace("{" + value.getKey() + "}", value.getValue());
+        }
         switch (step.group(3)) {
             case ">" -> connection(name).send(text);
             case ">>" -> connection(name).sendRaw(text);
@@ -78,7 +85,8 @@ final class WireTranscript implements AutoCloseable {
             return;
         }
         WireConnection connection = connection(name);
-        String fault = ReplyPattern.fault(expected, connection.receive());
+        lastReply = connection.receive();
+        String fault = ReplyPattern.fault(expected, lastReply);
         if (!fault.isEmpty()) {
             faults.add(at + ": " + connection.answered() + ": " + fault);
         }
@@ -117,11 +125,15 @@ final class WireTranscript implements AutoCloseable {
         return known;
     }
 
-    /** {@code node NAME [VARIABLE=VALUE…] [FLAG…]}, {@code kill NAME}, {@code exit NAME CODE}. */
+    /**
+     * {@code node NAME [VARIABLE=VALUE…] [FLAG…]}, {@code kill NAME}, {@code exit NAME CODE},
+     * {@code keep KEY}.
+     */
     private void direct(String[] words) {
         String name = words[1];
         switch (words[0]) {
             case "node" -> nodes.put(name, start(name, List.of(words).subList(2, words.length)));
+            case "keep" -> kept.put(name, Json.encode(new JsonObject(lastReply).getValue(name)));
             case "kill" -> nodes.get(name).process().kill();
             case "exit" -> {
                 String code = Integer.toString(nodes.get(name).process().awaitExit());
