@@ -17,6 +17,7 @@ import java.util.Objects;
  * @param groups the groups; the files of {@code b1f7dec} omit this and the following components
  * @param trimmed topics that lost segments to retention
  * @param replicas how many replicas each topic has
+ * @param recordTopics the description of the {@link RecordTopics}; empty before 0.2.0
  */
 record AcknowledgedEntries(
         int members,
@@ -24,7 +25,8 @@ record AcknowledgedEntries(
         List<Numbered> numbered,
         List<Group> groups,
         List<Trimmed> trimmed,
-        Map<String, Integer> replicas) {
+        Map<String, Integer> replicas,
+        Map<String, List<String>> recordTopics) {
 
     private static final ObjectMapper JSON =
             new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -33,6 +35,7 @@ record AcknowledgedEntries(
         groups = Objects.requireNonNullElse(groups, List.of());
         trimmed = Objects.requireNonNullElse(trimmed, List.of());
         replicas = Objects.requireNonNullElse(replicas, Map.of());
+        recordTopics = Objects.requireNonNullElse(recordTopics, Map.of());
     }
 
     /**

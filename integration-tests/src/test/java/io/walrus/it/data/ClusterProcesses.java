@@ -2,6 +2,7 @@ package io.walrus.it.data;
 
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.NodesUnderTest;
+import io.walrus.it.process.WalrusJar;
 import io.walrus.it.process.Wire;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -12,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -28,7 +29,6 @@ final class ClusterProcesses implements AutoCloseable {
 
     private static final long LEADER_NANOS_MAX = 60_000_000_000L;
     private static final int RAFT_PORT = 21_083;
-    private static final Pattern CLIENTS = Pattern.compile("\\s+clients\\s+\\S+:(\\d+)");
     private static final Map<String, String> SMALL_SEGMENTS =
             NodesUnderTest.smallSegments(10, 20_000);
 
@@ -40,8 +40,13 @@ final class ClusterProcesses implements AutoCloseable {
         this.turn = turn;
     }
 
-    /** Starts them, in empty directories or in used ones, and waits until they serve. */
-    static ClusterProcesses start(Path dir, int count) throws IOException {
+    /**
+     * Starts them, in empty directories or in used ones, and waits until they serve.
+     *
+     * @param moreFlags further flags by node id
+     */
+    static ClusterProcesses start(Path dir, int count, IntFunction<List<String>> moreFlags)
+            throws IOException {
         FileChannel turn =
                 FileChannel.open(
                         Path.of(System.getProperty("java.io.tmpdir"), "walrus-members.lock"),
@@ -52,15 +57,16 @@ final class ClusterProcesses implements AutoCloseable {
             turn.lock();
             boolean isNew = !Files.exists(dir.resolve("node1"));
             for (int id = 1; id <= count; id++) {
-                members.nodes.add(
-                        NodeUnderTest.launch(SMALL_SEGMENTS, flags(dir, id, count, isNew)));
+                List<String> flags = flags(dir, id, count, isNew);
+                flags.addAll(moreFlags.apply(id));
+                members.nodes.add(NodeUnderTest.launch(SMALL_SEGMENTS, flags));
                 if (isNew) {
                     members.nodes.get(id - 1).awaitReady();
                 }
             }
             for (NodeUnderTest node : members.nodes) {
                 node.awaitReady();
-                members.wires.add(new Wire(clientPort(node)));
+                members.wires.add(new Wire(node.clientPort()));
             }
             return members;
         } catch (IOException | RuntimeException failed) {
@@ -87,13 +93,26 @@ final class ClusterProcesses implements AutoCloseable {
         return "127.83.%d.%d".formatted(count, id);
     }
 
-    private static int clientPort(NodeUnderTest node) {
-        return node.said().stream()
-                .map(CLIENTS::matcher)
-                .filter(Matcher::matches)
-                .mapToInt(line -> Integer.parseInt(line.group(1)))
-                .findFirst()
-                .orElseThrow();
+    List<String> addresses() {
+        return nodes.stream().map(node -> "127.0.0.1:" + node.clientPort()).toList();
+    }
+
+    String kafkaAddresses() {
+        return nodes.stream()
+                .map(node -> "127.0.0.1:" + node.kafkaPort())
+                .collect(Collectors.joining(","));
+    }
+
+    /** Runs a {@code walrus} command against the cluster, and fails unless it succeeds. */
+    void run(String... words) throws IOException {
+        var args = new ArrayList<String>(List.of("--addr", String.join(",", addresses())));
+        args.addAll(List.of(words));
+        WalrusJar.Result result = WalrusJar.run(WalrusJar.path(), args.toArray(String[]::new));
+        if (result.exitCode() != 0) {
+            throw new IOException(
+                    "expected exit code 0 from %s, got %d: %s"
+                            .formatted(args, result.exitCode(), result.err()));
+        }
     }
 
     /** Asks one node after the other. */

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.core.ThrowingRunnable;
@@ -31,12 +32,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Today's nodes open the directories of released nodes, find everything in them, and continue. */
+/**
+ * Today's nodes open the directories and backups of released nodes, find everything in them, and
+ * continue.
+ */
 @Tag("exhaustive")
 @Tag("slow")
 class ReleasedNodesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String BACKUP = "0abdb27/backup";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
@@ -46,38 +51,41 @@ class ReleasedNodesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"b1f7dec/one-node", "b1f7dec/three-nodes", "ee2936d/three-nodes-killed"})
-    void directoriesOfKilledNodesOpen(String name) throws IOException, URISyntaxException {
+            strings = {
+                "b1f7dec/one-node",
+                "b1f7dec/three-nodes",
+                "ee2936d/three-nodes-killed",
+                "0abdb27/three-nodes-killed"
+            })
+    void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
     }
 
     @Test
-    void directoriesOfStoppedNodesOpen() throws IOException, URISyntaxException {
+    void directoriesOfStoppedNodesOpen() throws Exception {
         findEverythingAndContinue("ee2936d/three-nodes-stopped");
     }
 
-    private void findEverythingAndContinue(String name) throws IOException, URISyntaxException {
-        AcknowledgedEntries promised = unpack(name);
-        var entries = new LinkedHashMap<String, Map<String, String>>();
-        promised.topics()
-                .forEach((topic, was) -> entries.put(topic, new LinkedHashMap<>(was.entries())));
-        try (ClusterProcesses started = ClusterProcesses.start(dir, promised.members())) {
+    @Test
+    void backupIsRestored() throws Exception {
+        AcknowledgedEntries promised = promisedBy("0abdb27/three-nodes-killed");
+        unpack(BACKUP);
+        try (ClusterProcesses started = ClusterProcesses.start(dir, 1, RecordTopics::nodeFlags)) {
             members = started;
-            checkTopics(promised);
-            checkEntries(entries);
-            for (Map.Entry<String, Topic> topic : promised.topics().entrySet()) {
-                checkCursors(topic.getKey(), topic.getValue());
-                takeTheRest(topic.getKey(), topic.getValue());
-            }
-            for (Numbered append : promised.numbered()) {
-                checkStoredOnce(append);
-            }
-            for (Group group : promised.groups()) {
-                finishTheWork(group);
-            }
-            for (Trimmed topic : promised.trimmed()) {
-                checkRetentionContinues(topic);
-            }
+            members.run("restore", dir.resolve("backup").toString());
+            findEverything(promised);
+        }
+    }
+
+    private void findEverythingAndContinue(String name) throws Exception {
+        AcknowledgedEntries promised = promisedBy(name);
+        unpack(name);
+        boolean hasRecords = !promised.recordTopics().isEmpty();
+        IntFunction<List<String>> flags = hasRecords ? RecordTopics::nodeFlags : id -> List.of();
+        Map<String, Map<String, String>> entries = entriesOf(promised);
+        try (ClusterProcesses started = ClusterProcesses.start(dir, promised.members(), flags)) {
+            members = started;
+            findEverything(promised);
             checkEntries(entries);
             for (String topic : entries.keySet()) {
                 for (int n = 0; n < members.count(); n++) {
@@ -85,9 +93,12 @@ class ReleasedNodesTest {
                     entries.get(topic).put(placeOf("APPEND " + topic + " " + entry), entry);
                 }
             }
+            if (hasRecords) {
+                checkBackupContinues();
+            }
             members.stop();
         }
-        try (ClusterProcesses again = ClusterProcesses.start(dir, promised.members())) {
+        try (ClusterProcesses again = ClusterProcesses.start(dir, promised.members(), flags)) {
             members = again;
             checkTopics(promised);
             checkEntries(entries);
@@ -111,7 +122,47 @@ class ReleasedNodesTest {
         }
     }
 
-    private AcknowledgedEntries unpack(String name) throws IOException, URISyntaxException {
+    private void findEverything(AcknowledgedEntries promised) throws Exception {
+        checkTopics(promised);
+        checkEntries(entriesOf(promised));
+        for (Map.Entry<String, Topic> topic : promised.topics().entrySet()) {
+            checkCursors(topic.getKey(), topic.getValue());
+            takeTheRest(topic.getKey(), topic.getValue());
+        }
+        for (Numbered append : promised.numbered()) {
+            checkStoredOnce(append);
+        }
+        for (Group group : promised.groups()) {
+            finishTheWork(group);
+        }
+        for (Trimmed topic : promised.trimmed()) {
+            checkRetentionContinues(topic);
+        }
+        if (!promised.recordTopics().isEmpty()) {
+            try (var records = new RecordTopics(members)) {
+                assertThat(records.describe())
+                        .containsExactlyInAnyOrderEntriesOf(promised.recordTopics());
+                records.checkWorkContinues();
+            }
+        }
+    }
+
+    /** The directory that the release backed this cluster up to takes the next backup. */
+    private void checkBackupContinues() throws IOException {
+        unpack(BACKUP);
+        String backup = dir.resolve("backup").toString();
+        members.run("backup", backup);
+        members.run("backup", backup, "--verify");
+    }
+
+    private static Map<String, Map<String, String>> entriesOf(AcknowledgedEntries promised) {
+        var entries = new LinkedHashMap<String, Map<String, String>>();
+        promised.topics()
+                .forEach((topic, was) -> entries.put(topic, new LinkedHashMap<>(was.entries())));
+        return entries;
+    }
+
+    private void unpack(String name) throws IOException {
         try (InputStream in =
                         ReleasedNodesTest.class.getResourceAsStream("/data/" + name + ".zip");
                 ZipInputStream packed = new ZipInputStream(in)) {
@@ -123,6 +174,10 @@ class ReleasedNodesTest {
                 Files.copy(packed, file);
             }
         }
+    }
+
+    private static AcknowledgedEntries promisedBy(String name)
+            throws IOException, URISyntaxException {
         return AcknowledgedEntries.read(
                 Path.of(ReleasedNodesTest.class.getResource("/data/" + name + ".json").toURI()));
     }
@@ -130,6 +185,9 @@ class ReleasedNodesTest {
     private void checkTopics(AcknowledgedEntries promised) throws IOException {
         var expected = new ArrayList<String>(promised.topics().keySet());
         promised.trimmed().forEach(trimmed -> expected.add(trimmed.topic()));
+        if (!promised.recordTopics().isEmpty()) {
+            expected.addAll(RecordTopics.NAMES);
+        }
         assertThat(JSON.readValue(ask("TOPICS"), String[].class))
                 .containsExactlyInAnyOrderElementsOf(expected);
         for (Map.Entry<String, Integer> topic : promised.replicas().entrySet()) {
@@ -137,7 +195,7 @@ class ReleasedNodesTest {
                     () -> {
                         JsonNode state = state(topic.getKey());
                         assertThat(state.get("replicas_wanted").asInt())
-                                .isEqualTo(topic.getValue());
+                                .isEqualTo(Math.min(topic.getValue(), members.count()));
                         assertThat(state.get("missing_replicas")).as(state.toString()).isEmpty();
                     });
         }

@@ -20,15 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the directories in {@code data/}, each with a JSON file that describes its content. The
- * nodes are killed in one run and stopped cleanly in another. Run it once for each release that
+ * Writes a release's files in {@code data/}: the directories of a killed cluster, a backup of that
+ * cluster, and a JSON file that describes the content of both. Run it once for each release that
  * changes what is stored, with the release's jar as {@code DIR/node/target/walrus.jar}:
  *
  * <pre>
@@ -60,40 +59,38 @@ final class ReleasedNodesWriter {
         this.members = members;
     }
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws Exception {
         Path to = Files.createDirectories(Path.of(args[0]));
-        write(to, "three-nodes-killed", ClusterProcesses::kill);
-        write(to, "three-nodes-stopped", ClusterProcesses::stop);
-        writeSnapshot(to.resolve("state.json"));
-    }
-
-    private static void write(Path to, String name, Consumer<ClusterProcesses> end)
-            throws IOException {
-        Path dir = Files.createTempDirectory(name);
-        try (ClusterProcesses members = ClusterProcesses.start(dir, NODES)) {
+        Path dir = Files.createTempDirectory("released-nodes");
+        Path backup = Files.createTempDirectory("released-backup");
+        try (ClusterProcesses members =
+                        ClusterProcesses.start(dir, NODES, RecordTopics::nodeFlags);
+                var records = new RecordTopics(members)) {
             var writer = new ReleasedNodesWriter(dir, members);
             writer.writeAll();
-            end.accept(members);
+            records.write(dir);
             new AcknowledgedEntries(
                             NODES,
                             writer.topics,
                             writer.numbered,
                             writer.groups,
                             writer.trimmed,
-                            writer.replicas)
-                    .write(to.resolve(name + ".json"));
+                            writer.replicas,
+                            records.describe())
+                    .write(to.resolve("three-nodes-killed.json"));
+            members.run("backup", backup.resolve("backup").toString());
+            members.kill();
         }
-        pack(dir, to.resolve(name + ".zip"));
-    }
+        pack(dir, to.resolve("three-nodes-killed.zip"));
+        pack(backup, to.resolve("backup.zip"));
 
-    private static void writeSnapshot(Path to) throws IOException {
-        Path dir = Files.createTempDirectory("snapshot");
-        try (ClusterProcesses members = ClusterProcesses.start(dir, NODES)) {
-            var writer = new ReleasedNodesWriter(dir, members);
-            writer.writeAll();
-            String snapshot = Files.readString(writer.moveCursorsUntilThereIsASnapshot());
+        try (ClusterProcesses members =
+                ClusterProcesses.start(dir, NODES, RecordTopics::nodeFlags)) {
+            Path snapshot =
+                    new ReleasedNodesWriter(dir, members).moveCursorsUntilThereIsASnapshot();
             // The first line is the header with the checksum.
-            Files.writeString(to, snapshot.split("\n", 2)[1]);
+            Files.writeString(
+                    to.resolve("state.json"), Files.readString(snapshot).split("\n", 2)[1]);
         }
     }
 

@@ -17,7 +17,7 @@ public final class NativeRecords {
     /** Reads the given number of records from the start of a partition, with READR. */
     public static List<StoredRecord> read(WalrusClient client, String partition, int count) {
         List<StoredRecord> records = new ArrayList<>();
-        Place place = join(client.locate(partition, 0));
+        Place place = join(client.locate(partition, join(client.offsets(partition)).start()));
         long deadline = System.nanoTime() + KafkaClients.TIMEOUT.toNanos();
         while (records.size() < count && System.nanoTime() - deadline < 0) {
             EntryBatch batch = join(client.readRecords(partition, place, 1 << 20));

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.zip.GZIPInputStream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -195,6 +196,18 @@ final class MetadataCodecTest {
             assertThat(codec.encodeState(state))
                     .asString(StandardCharsets.UTF_8)
                     .isEqualTo(new String(before, StandardCharsets.UTF_8));
+        }
+    }
+
+    @Test
+    void snapshotWithPartitionsZonesAndKafkaAddressesIsWrittenAsReleased() throws IOException {
+        try (InputStream released =
+                new GZIPInputStream(
+                        getClass().getResourceAsStream("/format-1/state-0.2.0.json.gz"))) {
+            byte[] before = released.readAllBytes();
+            ClusterMetadata state = codec.decodeState(before);
+            assertThat(state.featureLevel()).isEqualTo(8);
+            assertThat(codec.encodeState(state)).isEqualTo(before);
         }
     }
 
