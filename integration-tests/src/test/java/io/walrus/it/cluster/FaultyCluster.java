@@ -110,11 +110,12 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         return new FaultyCluster(dir, environment, disks).grown(size);
     }
 
-    /** Starts a cluster in which every node has a Kafka port. */
-    static FaultyCluster startWithKafka(int size, Path dir, Map<String, String> environment)
-            throws IOException {
+    /** Starts a cluster in which every node runs from this jar and has a Kafka port. */
+    public static FaultyCluster startWithKafka(
+            int size, Path dir, Map<String, String> environment, Path jar) throws IOException {
         var cluster = new FaultyCluster(dir, environment, Map.of());
         for (int id = 1; id <= size; id++) {
+            cluster.install(id, jar);
             cluster.enableKafka(id);
         }
         return cluster.grown(size);

@@ -39,7 +39,7 @@ public record KafkaClients(String bootstrapServers) {
         config.put("auto.offset.reset", "earliest");
         config.put("enable.auto.commit", false);
         // Closing a consumer waits for the fetch that is in flight.
-        config.put("fetch.max.wait.ms", 50);
+        config.putIfAbsent("fetch.max.wait.ms", 50);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 

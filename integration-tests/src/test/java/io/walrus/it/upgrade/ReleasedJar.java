@@ -19,10 +19,11 @@ import org.junit.jupiter.api.Assumptions;
 /**
  * The runnable jar of a released version, built from its commit.
  *
- * <p>That takes Maven half a minute of a processor, so it is done once for each clone. The jar is
+ * <p>That takes Maven up to a minute of a processor, so it is done once for each clone. The jar is
  * kept in a directory which {@code mvn clean} leaves alone and which tells git to ignore it; remove
- * it to have it built again. Where it cannot be built, since the history or an artifact is out of
- * reach, the test that asks is skipped, and says so.
+ * it to have it built again. Clones that name the same directory with {@code
+ * -Dwalrus.released.dir=DIR} share their jars. Where a jar cannot be built, since the history or an
+ * artifact is out of reach, the test that asks is skipped, and says so.
  *
  * <p>{@code -Dwalrus.released.jar.COMMIT=FILE} takes another jar instead.
  */
@@ -32,7 +33,8 @@ final class ReleasedJar {
             Path.of(System.getProperty("walrus.root", ".."), "integration-tests")
                     .toAbsolutePath()
                     .normalize();
-    private static final Path HOME = MODULE.resolve(".released");
+    private static final Path HOME =
+            MODULE.resolve(System.getProperty("walrus.released.dir", ".released"));
     private static final long MINUTES_MAX = 15;
 
     /** What Maven says where it lacks an artifact, and not where a source does not compile. */
@@ -69,8 +71,10 @@ final class ReleasedJar {
             runMaven(commit, work);
             Files.createDirectories(jar.getParent());
             Files.writeString(HOME.resolve(".gitignore"), "*\n");
-            // All at once: whoever finds the file finds it whole.
-            Files.move(work.resolve("node/target/walrus.jar"), jar, StandardCopyOption.ATOMIC_MOVE);
+            // The first move may copy between file systems. The second makes the jar appear whole.
+            Path fresh = jar.resolveSibling(work.getFileName() + ".tmp");
+            Files.move(work.resolve("node/target/walrus.jar"), fresh);
+            Files.move(fresh, jar, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             remove(work);
         }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.json.JsonObject;
 import io.walrus.it.cluster.FaultyCluster;
 import io.walrus.it.cluster.IdempotentClient;
+import io.walrus.it.cluster.KafkaLoad;
 import io.walrus.it.cluster.MachineMonitor;
 import io.walrus.it.cluster.RecordedClients;
 import io.walrus.it.cluster.RecordedWorkers;
@@ -21,6 +22,7 @@ import io.walrus.it.history.Operation.Put;
 import io.walrus.it.history.Operation.PutAnswer;
 import io.walrus.it.history.Place;
 import io.walrus.it.history.Violation;
+import io.walrus.it.kafka.KafkaClients;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.released.Release;
@@ -28,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -48,7 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
  * in a hurry.
  *
  * <p>From {@code ee2936d} on, every segment has three replicas, and workers share the entries of
- * both topics, one of them in order by key.
+ * both topics, one of them in order by key. From 0.2.0 on, the cluster is at the release's highest
+ * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -69,6 +73,7 @@ class RollingUpgradeTest {
      */
     private static final long PAUSE_NANOS = 60_000_000;
 
+    private static final long KAFKA_PAUSE_NANOS = 700_000_000;
     private static final int KEYS = 20;
     private static final int STOPPED = 143;
     private static final List<String> TOPICS = List.of("apples", "pears");
@@ -93,33 +98,73 @@ class RollingUpgradeTest {
     private final HistoryRecorder recorder = new HistoryRecorder();
     private FaultyCluster cluster;
     private MachineMonitor machine;
-    private Runnable awaitWork = () -> {};
+
+    /** Each waits until one kind of client has made progress. */
+    private final List<Runnable> awaitClients = new ArrayList<>();
 
     @Test
-    void lastReleaseIsUpgradedAndRolledBackUnderLoad() throws IOException, InterruptedException {
-        upgradeAndRollBack(Release.EE2936D);
+    void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
+        Path released = jarOf(Release.V0_2_0);
+        try (var nodes = FaultyCluster.startWithKafka(3, dir, SMALL_SEGMENTS, released);
+                var kafka =
+                        new KafkaLoad(
+                                new KafkaClients(nodes.kafkaBootstrapServers()),
+                                KAFKA_PAUSE_NANOS,
+                                0)) {
+            cluster = nodes;
+            kafka.start(3);
+            awaitClients.add(() -> kafka.awaitProgress(1));
+            // Deleting a cursor raises the feature level to 8.
+            awaitOk("COMMIT orders@0 unused 1 0");
+            awaitOk("CURSDEL orders@0 unused");
+
+            upgradeAndRollBack(Release.V0_2_0, released);
+
+            kafka.finish();
+            cluster.passed();
+        }
     }
 
     @Test
-    void firstReleaseIsUpgradedAndRolledBackUnderLoad() throws IOException, InterruptedException {
-        upgradeAndRollBack(Release.B1F7DEC);
+    void secondReleaseIsUpgradedAndRolledBackUnderLoadAndThenStoresRecords() throws Exception {
+        Path released = jarOf(Release.EE2936D);
+        try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
+            cluster = nodes;
+            upgradeAndRollBack(Release.EE2936D, released);
+            upgradeAndUseRecords(released);
+            cluster.passed();
+        }
     }
 
-    private void upgradeAndRollBack(Release release) throws IOException, InterruptedException {
-        boolean hasGroups = release != Release.B1F7DEC;
+    @Test
+    void firstReleaseIsUpgradedAndRolledBackUnderLoadAndThenGetsReplicas() throws Exception {
+        Path released = jarOf(Release.B1F7DEC);
+        try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
+            cluster = nodes;
+            upgradeAndRollBack(Release.B1F7DEC, released);
+            upgradeAndAddReplicas();
+            cluster.passed();
+        }
+    }
+
+    private static Path jarOf(Release release) throws IOException {
         Path released = ReleasedJar.path(release);
-        Path today = WalrusJar.path();
-        for (Path jar : List.of(released, today)) {
+        for (Path jar : List.of(released, WalrusJar.path())) {
             // The first command makes an archive of classes, which no node should have to wait for.
             assertThat(WalrusJar.run(jar, "--version").exitCode()).isZero();
         }
+        return released;
+    }
+
+    private void upgradeAndRollBack(Release release, Path released)
+            throws IOException, InterruptedException {
+        boolean hasGroups = release != Release.B1F7DEC;
+        Path today = WalrusJar.path();
         long startNanos = System.nanoTime();
-        try (var watch = new MachineMonitor(List.of(dir));
-                var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
+        try (var watch = new MachineMonitor(List.of(dir))) {
             machine = watch;
-            cluster = nodes;
             for (String topic : TOPICS) {
-                await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
+                awaitOk("REGISTER " + topic);
             }
             // The released client's process takes one line for each value, so these have no key.
             var unkeyed = new AtomicInteger();
@@ -146,24 +191,20 @@ class RollingUpgradeTest {
                 load.start(1, 1, 1, PAUSE_NANOS);
                 once.start(TOPICS, load::newClient);
                 if (hasGroups) {
-                    awaitWork = () -> awaitProgress(workers);
+                    awaitClients.add(() -> awaitProgress(workers));
                 }
 
-                stopAndReplace(1, today);
-                killAndReplace(2, today);
-                stopAndReplace(3, today);
-                scan(released, load.newClient());
-                if (hasGroups) {
-                    workOnTheCommandLine(released, "old-script");
-                }
+                // Every node takes its turn as the leader once in each mix of versions. The other
+                // steps mix nothing or repeat a mix, so only the replaced node has to lead.
+                stopAndReplace(1, today, cluster.ids());
+                killAndReplace(2, today, cluster.ids());
+                stopAndReplace(3, today, List.of(3));
+                useCommandLine(release, released, load.newClient(), "old-script");
 
-                stopAndReplace(3, released);
-                killAndReplace(1, released);
-                stopAndReplace(2, released);
-                scan(today, load.newClient());
-                if (hasGroups) {
-                    workOnTheCommandLine(today, "new-script");
-                }
+                stopAndReplace(3, released, List.of(3));
+                killAndReplace(1, released, List.of(1));
+                stopAndReplace(2, released, List.of(2));
+                useCommandLine(release, today, load.newClient(), "new-script");
 
                 releasedClient.end();
                 once.end();
@@ -175,10 +216,6 @@ class RollingUpgradeTest {
                 assertThat(releasedClient.unknown()).as("left open by the old client").isEmpty();
                 assertThat(once.open()).as("appends left open by the new client").isZero();
             }
-            if (release == Release.EE2936D) {
-                upgradeAndUseRecords(released);
-            }
-            cluster.passed();
         }
         tell(
                 "%d calls in %d s"
@@ -209,37 +246,30 @@ class RollingUpgradeTest {
         }
     }
 
-    @Test
-    void upgradedClusterGetsReplicasOfWhatTheFirstReleaseWrote() throws IOException {
+    /** This comes last, because a cluster that has used replicas cannot be rolled back. */
+    private void upgradeAndAddReplicas() throws IOException {
         String topic = TOPICS.get(0);
-        try (var nodes =
-                FaultyCluster.start(
-                        3,
-                        dir,
-                        NodesUnderTest.smallSegments(50, 200),
-                        ReleasedJar.path(Release.B1F7DEC))) {
-            cluster = nodes;
-            await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
-            assertThat(cluster.ask(1, "PUT " + topic + " old")).isEqualTo("OK");
-            int writer = state(1, topic).getInteger("leader_node");
+        String fetch = "FETCH " + topic + " 1 0";
+        String first = cluster.ask(1, fetch);
+        assertThat(first).startsWith("OK 1 ");
+        int writer = state(1, topic).getJsonObject("segment_leaders").getInteger("1");
 
-            upgrade(1);
-            upgrade(2);
-            assertThat(cluster.ask(1, "FACTOR 3")).startsWith("ERR ");
-            assertThat(state(1, topic).getInteger("replicas_wanted")).isEqualTo(1);
-            upgrade(3);
-            await().atMost(WAIT).until(() -> cluster.ask(1, "FACTOR 3").equals("OK"));
-            await().atMost(WAIT)
-                    .until(() -> state(1, topic).getJsonObject("missing_replicas").isEmpty());
-            cluster.kill(writer);
+        upgrade(1);
+        upgrade(2);
+        assertThat(cluster.ask(1, "FACTOR 3")).startsWith("ERR ");
+        assertThat(state(1, topic).getInteger("replicas_wanted")).isEqualTo(1);
+        upgrade(3);
+        awaitOk("FACTOR 3");
+        await().atMost(WAIT)
+                .until(() -> state(1, topic).getJsonObject("missing_replicas").isEmpty());
+        cluster.kill(writer);
 
-            await().atMost(WAIT)
-                    .until(
-                            () ->
-                                    cluster.ask(writer % 3 + 1, "FETCH " + topic + " 1 0")
-                                            .equals("OK 1 old"));
-            cluster.passed();
-        }
+        await().atMost(WAIT).until(() -> cluster.ask(writer % 3 + 1, fetch).equals(first));
+    }
+
+    private void awaitOk(String request) {
+        await().atMost(WAIT)
+                .untilAsserted(() -> assertThat(cluster.ask(1, request)).isEqualTo("OK"));
     }
 
     private void upgrade(int node) {
@@ -292,22 +322,22 @@ class RollingUpgradeTest {
                 .collect(Collectors.joining(","));
     }
 
-    private void stopAndReplace(int node, Path jar) throws IOException {
+    private void stopAndReplace(int node, Path jar, List<Integer> leaders) throws IOException {
         String what = "stop of node " + node;
         recorder.faultBegins(what);
         assertThat(cluster.terminate(node)).as("exit code of a stopped node").isEqualTo(STOPPED);
-        start(node, jar, what);
+        start(node, jar, what, leaders);
     }
 
-    private void killAndReplace(int node, Path jar) throws IOException {
+    private void killAndReplace(int node, Path jar, List<Integer> leaders) throws IOException {
         String what = "kill of node " + node;
         recorder.faultBegins(what);
         cluster.kill(node);
-        start(node, jar, what);
+        start(node, jar, what, leaders);
     }
 
     /** Once the node is back, every call has to succeed until the next one goes. */
-    private void start(int node, Path jar, String what) throws IOException {
+    private void start(int node, Path jar, String what, List<Integer> leaders) throws IOException {
         cluster.install(node, jar);
         cluster.launch(node);
         cluster.awaitReady(node);
@@ -315,8 +345,8 @@ class RollingUpgradeTest {
         await().atMost(WAIT).until(() -> isHealthy(jar));
         machine.begin();
         recorder.mustWork(what);
-        awaitRound();
-        awaitWork.run();
+        awaitLedBy(leaders);
+        awaitClients.forEach(Runnable::run);
         if (machine.longestMillis() > MachineMonitor.LEASE_SPARE_MILLIS) {
             tell("[WARN] this machine was too busy to judge failures after the " + what);
             recorder.withdrawMustWork();
@@ -346,15 +376,15 @@ class RollingUpgradeTest {
         return new JsonObject(cluster.ask(node, "STATE " + topic));
     }
 
-    /** Until each topic has been led by every node, whatever it runs. */
-    private void awaitRound() throws IOException {
+    /** Until each topic has been led by each of these nodes, whatever it runs. */
+    private void awaitLedBy(List<Integer> leaders) throws IOException {
         var first = new HashMap<String, Integer>();
         for (String topic : TOPICS) {
             first.put(topic, state(1, topic).getInteger("current_segment"));
         }
         for (String topic : TOPICS) {
             await().atMost(WAIT)
-                    .until(() -> leadersSince(topic, first.get(topic)).containsAll(cluster.ids()));
+                    .until(() -> leadersSince(topic, first.get(topic)).containsAll(leaders));
         }
     }
 
@@ -376,14 +406,29 @@ class RollingUpgradeTest {
         await().atMost(WAIT).until(() -> workers.done() > before);
     }
 
+    /** The command line of one version uses what the release has, at nodes of the other version. */
+    private void useCommandLine(Release release, Path jar, int client, String group) {
+        scan(jar, client);
+        if (release != Release.B1F7DEC) {
+            workOnTheCommandLine(jar, group);
+        }
+        if (release == Release.V0_2_0) {
+            run(jar, "backup", dir.resolve("backup").toString());
+        }
+    }
+
+    private void run(Path jar, String... words) {
+        var args = new ArrayList<String>(List.of(words));
+        args.addAll(List.of("--addr", addresses()));
+        WalrusJar.Result result = WalrusJar.run(jar, args.toArray(String[]::new));
+        assertThat(result.exitCode()).as(result.err()).isZero();
+    }
+
     /** The command line of one version takes and acknowledges an entry at nodes of the other. */
     private void workOnTheCommandLine(Path jar, String group) {
         String topic = TOPICS.get(1);
-        for (String verb : List.of("create", "take")) {
-            WalrusJar.Result result =
-                    WalrusJar.run(jar, "group", verb, topic, group, "--addr", addresses());
-            assertThat(result.exitCode()).as(result.err()).isZero();
-        }
+        run(jar, "group", "create", topic, group);
+        run(jar, "group", "take", topic, group);
         await().atMost(WAIT)
                 .until(
                         () -> cluster.ask(1, "GROUP " + topic + " " + group),
