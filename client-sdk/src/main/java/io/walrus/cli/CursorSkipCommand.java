@@ -1,5 +1,7 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -68,6 +70,12 @@ final class CursorSkipCommand implements Runnable {
                                                             ? partition + " "
                                                             : "")
                                                     + new Place(at.segment(), at.offset()));
+                            if (count(state, "missing_segments")
+                                    > count(state, "given_up_segments")) {
+                                group.root()
+                                        .note(
+                                                "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
+                            }
                         });
     }
 
@@ -77,5 +85,9 @@ final class CursorSkipCommand implements Runnable {
         }
         Place place = word.in(connection.client(), topic);
         return new Command.Skip(topic, place.segment(), place.offset());
+    }
+
+    private static int count(JsonObject state, String segments) {
+        return state.getJsonArray(segments, new JsonArray()).size();
     }
 }

@@ -195,7 +195,7 @@ final class TailCommand implements Runnable {
         reader.missedHandler(
                 missed ->
                         root.note(
-                                "%,d entries were removed by the topic's retention rule; resuming after them"
+                                "%,d entries were removed by the topic's retention rule or given up; resuming after them"
                                         .formatted(missed)));
         try (EntryQueue entries = new EntryQueue(reader)) {
             for (long printed = 0; printed < wanted; printed++) {

@@ -101,6 +101,10 @@ final class EntryScan {
             fail(located);
             return CompletableFuture.completedStage(null);
         }
+        if (partition.segment(next.segment()).filter(SegmentMetadata::isGivenUp).isPresent()) {
+            skipSegment(next, new Reply.Err(ErrorCode.GONE, "it was lost and given up"));
+            return CompletableFuture.completedStage(null);
+        }
         long earlier =
                 isBackward
                         ? Math.min(next.offset(), Math.min(chunkEntries, position - limit) - 1)

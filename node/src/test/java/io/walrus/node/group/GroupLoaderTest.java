@@ -4,12 +4,17 @@ import static io.walrus.node.group.DeposedCoordinatorTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +60,40 @@ class GroupLoaderTest {
         assertThat(((Reply.Err) reply).message()).contains("walrus group delete t g --yes");
         assertRefused(group.set(0), ErrorCode.GONE);
         assertThat(group.metadata.proposed()).isEmpty();
+    }
+
+    @Test
+    void givenUpSegmentIsPassedForTheOlderState() {
+        finishOneEntry();
+        group.failOver(2);
+        group.segment(group.own(), 2).addAll(group.segment(group.own(), 1));
+        group.failOver(1);
+        group.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+
+        group.apply(new MetadataCommand.RemoveNode(2, "store-2"));
+
+        group.put("b");
+        assertThat(group.take(2)).containsExactly(new Receipt(1, 1, 1));
+    }
+
+    @Test
+    void segmentThatAnEarlierRestoreLeftEmptyCountsAsGivenUp() {
+        var restored =
+                new SegmentMetadata(
+                        1,
+                        OptionalLong.of(0),
+                        SegmentState.SEALED,
+                        1,
+                        0,
+                        "none",
+                        0,
+                        List.of(0),
+                        OptionalLong.of(0),
+                        List.of("none"));
+        group.failOver(1);
+
+        assertThat(GroupLoader.lacksRecords(restored)).isTrue();
+        assertThat(GroupLoader.lacksRecords(group.own().firstSegment())).isFalse();
     }
 
     /** Unless each append is synced, a power cut can empty the open segment. */
