@@ -92,6 +92,19 @@ final class Jobs {
                         reply -> {
                             if (reply instanceof Reply.Place place) {
                                 acknowledgedIn.put(value, place.segment());
+                                lookUp(new CursorPosition(place.segment(), place.offset()));
+                            }
+                        });
+    }
+
+    /** Sees the offsets after a missing segment, at which the other clients wait. */
+    private void lookUp(CursorPosition place) {
+        clients.connect()
+                .send(readFrom(place))
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Batch batch) {
+                                batch.entries().forEach(entry -> note(StoredRecord.decode(entry)));
                             }
                         });
     }

@@ -61,6 +61,18 @@ final class LossFaults {
         startAll();
     }
 
+    /** Runs the node on an empty disk for a while, and then on its original one again. */
+    void swapDisk(Machine machine, int millis) {
+        machine.kill();
+        Machine.Backup original = machine.backUp();
+        replaceDisks(List.of(machine));
+        time.runFor(millis);
+        time.note("FAULT: node " + machine.id + " gets its original disk back");
+        machine.kill();
+        machine.restore(original);
+        rejoin(machine);
+    }
+
     /** Kills the node, and removes it as {@code REMOVE force} does. */
     void removeByForce(Machine machine) {
         time.note("FAULT: node " + machine.id + " is killed and removed by force");

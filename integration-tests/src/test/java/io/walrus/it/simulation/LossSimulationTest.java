@@ -62,7 +62,7 @@ final class LossSimulationTest {
 
     private static void lose(Timeline time, Cluster cluster, LossFaults faults) {
         Machine machine = cluster.anyMachine();
-        switch (time.between(1, 4)) {
+        switch (time.between(1, 5)) {
             case 1 -> {
                 Machine neighbour = cluster.machine(machine.id % cluster.machines.size() + 1);
                 faults.replaceDisks(
@@ -81,6 +81,7 @@ final class LossSimulationTest {
                 time.runFor(time.between(0, 4_000));
                 faults.rejoin(machine);
             }
+            case 4 -> faults.swapDisk(machine, time.between(500, 6_000));
             default -> faults.recover(machine, time.oneOf(List.of(LossFaults.Joining.values())));
         }
     }
