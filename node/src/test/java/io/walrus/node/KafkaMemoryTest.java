@@ -143,7 +143,7 @@ final class KafkaMemoryTest {
         var wanted = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1 << 20);
         var fetch =
                 new FetchRequestData()
-                        .setMinBytes(1 << 20)
+                        .setMinBytes(2_000)
                         .setMaxWaitMs(600_000)
                         .setTopics(
                                 List.of(
@@ -153,12 +153,15 @@ final class KafkaMemoryTest {
         RawKafkaClient consumer = CLUSTER.connect(1);
         await().until(() -> budget(Use.REPLIES).usedBytes() == 0);
         consumer.send(fetch, FETCH);
-        await().until(() -> budget(Use.REPLIES).usedBytes() > 0);
+        await().until(budget(Use.REPLIES)::usedBytes, held -> 1_000 < held && held < 2_000);
 
         // Most of the share is free, but it is promised to a client that waits for all of it.
         MemoryBudget replies = budget(Use.REPLIES);
-        otherClients.newReservation(replies).add(replies.limitBytes() / 4);
+        otherClients.newReservation(replies).add(replies.limitBytes() / 6);
         otherClients.newReservation(replies).addLater(replies.limitBytes(), false, () -> {});
+        await().until(() -> replies.usedBytes() < replies.limitBytes() / 6 + 2_000);
+        producer.send(produce(batch("none", 1)), PRODUCE);
+        assertThat(offsets(producer)).containsExactly(1L);
 
         assertThat(
                         consumer.receive(FetchResponseData.class)
@@ -168,7 +171,7 @@ final class KafkaMemoryTest {
                                 .get(0)
                                 .records()
                                 .sizeInBytes())
-                .isPositive();
+                .isBetween(1_000, 2_000);
     }
 
     private static MemoryBudget budget(Use use) {
