@@ -19,7 +19,7 @@ public final class Reservation extends MemoryOwner {
         this.budget = budget;
     }
 
-    /** Adds bytes if they fit and nobody is waiting; returns whether it did. */
+    /** Adds bytes if they fit and no reservation waits; returns whether it did. */
     public synchronized boolean tryAdd(long added) {
         if (isClosed() || !budget.tryReserve(added)) {
             return false;
