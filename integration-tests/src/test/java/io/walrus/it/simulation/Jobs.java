@@ -203,7 +203,7 @@ final class Jobs {
                 (value, segment) ->
                         expect(
                                 existing.containsKey(value) || losses.containsKey(segment),
-                                () -> value + " is lost, although nobody gave it up"));
+                                () -> value + " is lost, although no operator gave it up"));
         List<String> due =
                 existing.keySet().stream()
                         .filter(

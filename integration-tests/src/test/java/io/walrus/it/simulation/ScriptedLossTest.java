@@ -160,6 +160,22 @@ final class ScriptedLossTest {
     }
 
     @Test
+    void skipAfterAForcedRemovalRepeatsNoEntry() {
+        run(
+                (script, faults) -> {
+                    Machine only = aloneInSegmentTwo(script, "a");
+                    assertThat(getAll(script)).containsExactly("first", "a");
+                    faults.removeByForce(only);
+                    script.append(List.of("later"));
+
+                    assertThat(script.clients.insist(new Command.Skip(TOPIC, 0, 0)))
+                            .isEqualTo(new Reply.Place(3, 0));
+
+                    assertThat(getAll(script)).containsExactly("later");
+                });
+    }
+
+    @Test
     void removedNodeThatReturnsBringsItsSealedSegmentBack() {
         run(
                 (script, faults) -> {
