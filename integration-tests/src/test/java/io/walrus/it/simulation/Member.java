@@ -119,6 +119,17 @@ final class Member implements MetadataService {
         return view;
     }
 
+    /** Runs work as a thread that read an earlier view, and was then preempted until now. */
+    void withView(ClusterMetadata earlier, Runnable work) {
+        ClusterMetadata current = view;
+        view = earlier;
+        try {
+            work.run();
+        } finally {
+            view = current;
+        }
+    }
+
     /** The view changes at once, and listeners hear of it a moment later. */
     void advance(long version) {
         committedVersion = Math.max(committedVersion, version);
