@@ -1,0 +1,112 @@
+package io.walrus.it.architecture;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Keeps the patches in {@code planted-bugs} usable. Only their runner shows that they are caught.
+ */
+final class PlantedBugsTest {
+
+    private static final Path ROOT =
+            Path.of(System.getProperty("walrus.root", "..")).toAbsolutePath();
+    private static final Pattern HEADER =
+            Pattern.compile(
+                    "Promise: (?<promise>.+)\nBug: .+\nCaught by: (?<type>\\w+)(#(?<method>\\w+))?\n\n");
+    private static final List<Path> TEST_SOURCES = new ArrayList<>();
+
+    @BeforeAll
+    static void findTests() throws IOException {
+        for (Path module : list(ROOT)) {
+            Path tests = module.resolve("src/test/java");
+            if (Files.isDirectory(tests)) {
+                try (Stream<Path> files = Files.walk(tests)) {
+                    files.forEach(TEST_SOURCES::add);
+                }
+            }
+        }
+    }
+
+    static List<Path> patches() throws IOException {
+        return list(ROOT.resolve("integration-tests/planted-bugs")).stream()
+                .filter(file -> file.toString().endsWith(".patch"))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("patches")
+    void patchAppliesToMainCode(Path patch) throws IOException, InterruptedException {
+        Process git =
+                new ProcessBuilder("git", "apply", "--check", "--numstat", patch.toString())
+                        .directory(ROOT.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(git.getInputStream().readAllBytes(), UTF_8);
+
+        assertThat(git.waitFor())
+                .as("update %s to match the code:%n%s", patch.getFileName(), output)
+                .isZero();
+        assertThat(output.lines()).isNotEmpty().allMatch(file -> file.contains("/src/main/"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("patches")
+    void patchNamesAnExistingTest(Path patch) throws IOException {
+        Matcher header = headerOf(patch);
+        String file = header.group("type") + ".java";
+        List<Path> sources = TEST_SOURCES.stream().filter(one -> one.endsWith(file)).toList();
+
+        assertThat(sources).as("files named %s", file).hasSize(1);
+        String method = header.group("method");
+        if (method != null) {
+            assertThat(Files.readString(sources.get(0)).contains(" " + method + "("))
+                    .as("%s has the method %s", file, method)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void everyPromiseHasAPlantedBug() throws IOException {
+        String page = Files.readString(ROOT.resolve("node/docs/guarantees.md"));
+        List<String> promises =
+                Pattern.compile("(?m)(?<=^\\| )[A-Z]\\w+(?= \\|)")
+                        .matcher(page.substring(page.indexOf("## The promises")))
+                        .results()
+                        .map(MatchResult::group)
+                        .toList();
+        List<String> planted = new ArrayList<>();
+        for (Path patch : patches()) {
+            planted.add(headerOf(patch).group("promise"));
+        }
+
+        assertThat(promises).contains("SingleWriter").isSubsetOf(planted);
+    }
+
+    private static Matcher headerOf(Path patch) throws IOException {
+        Matcher header = HEADER.matcher(Files.readString(patch));
+        assertThat(header.lookingAt())
+                .as("%s starts with 'Promise:', 'Bug:', 'Caught by:' and an empty line", patch)
+                .isTrue();
+        return header;
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+}
