@@ -156,7 +156,7 @@ final class ScriptedPromisesTest {
     }
 
     @Test
-    void appendsThatWaitForTheirSegmentGetConsecutivePlacesInOrder() {
+    void appendsThatShareAWriteGetConsecutivePlaces() {
         run(
                 script -> {
                     Clients.Session session = script.clients.connect(script.replicas().get(0));
@@ -170,6 +170,24 @@ final class ScriptedPromisesTest {
                                 .isEqualTo(new Reply.Place(1, offset));
                     }
                     assertThat(script.read(script.replicas().get(1))).isEqualTo(values);
+                });
+    }
+
+    @Test
+    void appendsThatWaitForANewLeaderKeepTheirOrder() {
+        run(
+                script -> {
+                    script.append(List.of("first"));
+                    List<Machine> replicas = script.replicas();
+                    replicas.get(0).kill();
+                    time.runFor(1_000);
+
+                    Clients.Session session = script.clients.connect(replicas.get(1));
+                    List.of("a", "b", "c").forEach(value -> session.send(append(value)));
+                    time.runFor(FAILOVER_MILLIS);
+
+                    assertThat(script.read(replicas.get(1)))
+                            .containsExactly("first", "a", "b", "c");
                 });
     }
 
