@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The production health check of one run of a node, and the promise <em>honest health</em>: while a
- * client of the node stays stuck its verdict is not healthy, and after convergence it is.
+ * The production health check of one run of a node, and the promise HealthIsHonest: while a client
+ * of the node stays stuck its verdict is not healthy, and after convergence it is.
  */
 final class NodeHealthCheck implements HealthCheck.Member {
 
@@ -66,7 +66,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
                     verdict.status() != Verdict.Status.HEALTHY;
                     verdict = node.health().verdict()) {
                 if (cluster.time.millis() > end) {
-                    throw new AssertionError("honest health: after convergence, got " + verdict);
+                    throw new AssertionError("HealthIsHonest: after convergence, got " + verdict);
                 }
                 cluster.time.runFor(1_000);
             }
@@ -160,7 +160,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
                             } else if (verdict.status() == Verdict.Status.HEALTHY
                                     && isStuck.getAsBoolean()) {
                                 time.fail(
-                                        "honest health: node %d reports healthy, but a client is stuck at %s with %s"
+                                        "HealthIsHonest: node %d reports healthy, but a client is stuck at %s with %s"
                                                 .formatted(id(), command, outcome));
                             }
                         });

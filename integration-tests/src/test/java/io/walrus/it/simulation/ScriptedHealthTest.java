@@ -149,6 +149,22 @@ final class ScriptedHealthTest {
     }
 
     @Test
+    void hangingDiskIsReportedByEveryNode() {
+        run(
+                3,
+                script -> {
+                    Node follower = script.replicas().get(1).running().orElseThrow();
+                    follower.setDiskHangs(true);
+                    script.append(ENTRIES);
+                    time.runFor(10_000);
+
+                    expect(script, Status.DEGRADED, HealthCode.DISK_HANGS);
+                    follower.setDiskHangs(false);
+                    time.runFor(10_000);
+                });
+    }
+
+    @Test
     void fullDiskIsDegradedOnOneNodeAndFailingOnAll() {
         run(
                 3,

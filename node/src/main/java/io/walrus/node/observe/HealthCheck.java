@@ -100,6 +100,9 @@ public final class HealthCheck {
      * An idle node may not have noticed that its disk is full. A disk that hangs is not awaited.
      */
     private CompletionStage<Boolean> probeDisk() {
+        if (parts.store().writeFault().isPresent()) {
+            return CompletableFuture.completedStage(true);
+        }
         var isAnswered = new CompletableFuture<Boolean>();
         Runnable cancel =
                 scheduler.scheduleTimeout(PROBE_MILLIS_MAX, () -> isAnswered.complete(false));

@@ -57,7 +57,7 @@ public enum HealthCode {
     GROUP_NOT_LOADED(
             Severity.OUTAGE,
             "Node {node} cannot load the state of groups in {N partition}",
-            "Bring back the nodes that hold it, and loading resumes by itself"),
+            "Bring back the nodes that hold it, and loading resumes automatically"),
     REQUESTS_FAILING(
             Severity.OUTAGE,
             "On node {node}, requests for {N partition} keep failing",
