@@ -105,7 +105,10 @@ class RollingUpgradeTest {
     @Test
     void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
         Path released = jarOf(Release.V0_2_0);
-        try (var nodes = FaultyCluster.startWithKafka(3, dir, SMALL_SEGMENTS, released);
+        // Rebalancing can hand a topic back and forth between two nodes, so the third never leads.
+        var environment = new HashMap<String, String>(SMALL_SEGMENTS);
+        environment.put("WALRUS_REBALANCE_RATE", "0");
+        try (var nodes = FaultyCluster.startWithKafka(3, dir, environment, released);
                 var kafka =
                         new KafkaLoad(
                                 new KafkaClients(nodes.kafkaBootstrapServers()),
