@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -53,6 +54,23 @@ final class ClusterSimulationTest {
         List<String> first = traceOf(7);
 
         assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(7)).isNotEqualTo(traceOf(8));
+    }
+
+    @Test
+    @Tag("slow")
+    void kafkaClientsGetWorkDoneAndKeepTheRunDeterministic() {
+        for (long seed = 0; seed < 100; seed++) {
+            List<String> trace = traceOf(seed);
+            if (trace.stream().anyMatch(line -> line.contains("answers Kafka"))) {
+                assertThat(trace).isEqualTo(traceOf(seed));
+                assertThat(String.join("\n", trace))
+                        .containsPattern("ProduceResponseData.*errorCode=0")
+                        .containsPattern("FetchResponseData.*MemoryRecords\\(size=[1-9]")
+                        .containsPattern("OffsetCommitResponseData.*errorCode=0");
+                return;
+            }
+        }
+        throw new AssertionError("no run has Kafka clients");
     }
 
     private static List<String> traceOf(long seed) {
