@@ -62,7 +62,7 @@ public final class DiskWatch {
         return fault;
     }
 
-    /** Whether the last probe found so much free space that a few writes do not fill it again. */
+    /** Whether the last probe found enough free space that a few writes do not fill it again. */
     public boolean hasRoomToSpare() {
         return freeBytes >= 2 * FULL_BELOW_BYTES;
     }
