@@ -11,6 +11,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.observe.HealthCode;
 import io.walrus.node.observe.HealthReason;
+import io.walrus.node.observe.Verdict;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
@@ -146,7 +147,9 @@ final class ScriptedLossTest {
                     assertThat(endOffset(script)).isEqualTo(2);
                     assertThat(refusal(script, new Command.Get(TOPIC)).code())
                             .isEqualTo(ErrorCode.GONE);
-                    assertThat(script.cluster.serving().get(0).health().verdict().reasons())
+                    var verdict = script.cluster.serving().get(0).health().verdict();
+                    assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+                    assertThat(verdict.reasons())
                             .extracting(HealthReason::code)
                             .contains(HealthCode.SEGMENTS_GIVEN_UP);
 

@@ -1,5 +1,6 @@
 package io.walrus.node.observe;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
@@ -167,25 +168,19 @@ public final class HealthCheck {
         Runnable cancel = scheduler.scheduleTimeout(millis, () -> answer.complete(down(node)));
         parts.peers()
                 .askNode(node, new Command.Health())
-                .onSuccess(
-                        reply -> {
-                            if (reply instanceof Reply.Err err
-                                    && err.code() == ErrorCode.NO_COMMAND) {
-                                parts.peers()
-                                        .metrics(node)
-                                        .onSuccess(
-                                                metrics ->
-                                                        answer.complete(
-                                                                read(
-                                                                        node,
-                                                                        metrics,
-                                                                        NodeCondition
-                                                                                ::fromMetrics)));
-                            } else {
-                                answer.complete(read(node, reply, NodeCondition::fromJson));
-                            }
-                        });
+                .compose(reply -> conditionIn(node, reply))
+                .onSuccess(answer::complete);
         return answer.whenComplete((condition, never) -> cancel.run());
+    }
+
+    /** An earlier release does not know HEALTH, so it is asked for its METRICS. */
+    private Future<NodeCondition> conditionIn(NodeMetadata node, Reply reply) {
+        if (reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND) {
+            return parts.peers()
+                    .metrics(node)
+                    .map(all -> read(node, all, NodeCondition::fromMetrics));
+        }
+        return Future.succeededFuture(read(node, reply, NodeCondition::fromJson));
     }
 
     private NodeCondition read(

@@ -34,6 +34,10 @@ public enum HealthCode {
             Severity.OUTAGE,
             "{N partition} cannot be read in full, because segments are missing from the cluster",
             "Bring back the nodes that held them, or give them up with 'walrus cluster accept-loss'"),
+    SEGMENTS_GIVEN_UP(
+            Severity.OUTAGE,
+            "GET and READ stop at segments that were given up with their node, in {N partition}",
+            "Move them past those segments with 'walrus cluster accept-loss'"),
     SEGMENTS_UNAVAILABLE(
             Severity.OUTAGE,
             "{N partition} cannot be read in full, because all replicas of a segment are down",
@@ -94,10 +98,6 @@ public enum HealthCode {
             Severity.RISK,
             "A segment is being sealed after a failover in {N partition}",
             "Readers resume when that is done, normally within seconds"),
-    SEGMENTS_GIVEN_UP(
-            Severity.RISK,
-            "GET and READ stop at segments that were given up with their node, in {N partition}",
-            "Move them past those segments with 'walrus cluster accept-loss'"),
     REPLICAS_DAMAGED(
             Severity.RISK,
             "Node {node} has damage in {N file} of segments or shared cursors",
