@@ -2,6 +2,7 @@ package io.walrus.it.architecture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,11 +51,7 @@ final class PlantedBugsTest {
     @ParameterizedTest
     @MethodSource("patches")
     void patchAppliesToMainCode(Path patch) throws IOException, InterruptedException {
-        Process git =
-                new ProcessBuilder("git", "apply", "--check", "--numstat", patch.toString())
-                        .directory(ROOT.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process git = git("apply", "--check", "--numstat", patch.toString());
         String output = new String(git.getInputStream().readAllBytes(), UTF_8);
 
         assertThat(git.waitFor())
@@ -94,6 +91,20 @@ final class PlantedBugsTest {
         }
 
         assertThat(promises).contains("SingleWriter").isSubsetOf(planted);
+    }
+
+    /** The build needs only a JDK and Maven, so the check is skipped where git is missing. */
+    private static Process git(String... arguments) {
+        var command = new ArrayList<>(List.of("git"));
+        command.addAll(List.of(arguments));
+        try {
+            return new ProcessBuilder(command)
+                    .directory(ROOT.toFile())
+                    .redirectErrorStream(true)
+                    .start();
+        } catch (IOException missing) {
+            return abort("git is not installed: " + missing.getMessage());
+        }
     }
 
     private static Matcher headerOf(Path patch) throws IOException {
