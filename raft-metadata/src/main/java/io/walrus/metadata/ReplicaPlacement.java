@@ -23,7 +23,7 @@ public final class ReplicaPlacement {
         // The last leader may be the one that failed, while others are only late with their leases.
         var spares = new TreeSet<>(view.nodes().keySet());
         spares.remove(topic.lastSegment().leaderNode());
-        return of(view, view.replicasOf(topic), leader, live, spares, topic.id());
+        return of(view, view.replicasOf(topic), leader, live, spares, seed(view, topic.id()));
     }
 
     /**
@@ -33,7 +33,22 @@ public final class ReplicaPlacement {
      */
     public static Placement first(
             ClusterMetadata view, int asked, int leader, Collection<Integer> live) {
-        return of(view, view.replicasOf(asked), leader, live, List.of(), 0);
+        return of(view, view.replicasOf(asked), leader, live, List.of(), seed(view, 0));
+    }
+
+    /**
+     * Returns the placement for a segment that a restore copies in many requests. It stays the same
+     * while the live nodes and their traits do, whatever else changes in the cluster.
+     *
+     * @param asked the requested number of replicas, or 0 for the cluster default
+     * @param live at least one node
+     * @param seed distinguishes the segments of a restore
+     */
+    public static Placement restored(
+            ClusterMetadata view, int asked, Collection<Integer> live, int seed) {
+        List<Integer> leaders = withRoom(view, new TreeSet<>(live));
+        int leader = leaders.get(Math.floorMod(seed, leaders.size()));
+        return of(view, view.replicasOf(asked), leader, live, List.of(), seed);
     }
 
     /**
@@ -50,7 +65,13 @@ public final class ReplicaPlacement {
                 placements.size() < count;
                 next = LeaderRotation.next(view, next, live).orElse(leader)) {
             placements.add(
-                    of(view, view.replicasOf(asked), next, live, List.of(), placements.size()));
+                    of(
+                            view,
+                            view.replicasOf(asked),
+                            next,
+                            live,
+                            List.of(),
+                            seed(view, placements.size())));
         }
         return placements;
     }
@@ -73,12 +94,17 @@ public final class ReplicaPlacement {
         return good.isEmpty() ? List.copyOf(nodes) : good;
     }
 
+    /** The salt distinguishes the segments that are placed by the same view. */
+    private static long seed(ClusterMetadata view, long salt) {
+        return 31 * view.version() + salt;
+    }
+
     /**
      * Where too few nodes live, members that may come back fill up to two: nothing is acknowledged
      * before one of them has.
      *
      * @param spares the members to prefer for that
-     * @param salt distinguishes the segments that are placed by the same view
+     * @param seed chooses among the nodes of a zone
      */
     private static Placement of(
             ClusterMetadata view,
@@ -86,13 +112,12 @@ public final class ReplicaPlacement {
             int leader,
             Collection<Integer> live,
             Collection<Integer> spares,
-            long salt) {
+            long seed) {
         List<Integer> replicas = new ArrayList<>(List.of(leader));
         if (view.traits().isEmpty()) {
             add(replicas, wanted, live);
         } else {
-            addByTraits(
-                    view, replicas, wanted, live, new SplittableRandom(31 * view.version() + salt));
+            addByTraits(view, replicas, wanted, live, new SplittableRandom(seed));
         }
         add(replicas, Math.min(2, wanted), view.draining());
         add(replicas, Math.min(2, wanted), spares);

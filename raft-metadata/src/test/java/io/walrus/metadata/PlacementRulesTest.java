@@ -67,6 +67,26 @@ final class PlacementRulesTest {
     }
 
     @Test
+    void restoredSegmentKeepsItsPlacementWhileTheClusterIsInUse() {
+        setTraits(6, true);
+        List<MetadataCommand.Placement> before = restoredPlacements();
+
+        apply(new MetadataCommand.FoundCluster("c", 3, 2));
+
+        assertThat(restoredPlacements())
+                .isEqualTo(before)
+                .allMatch(placement -> Zones.count(state, placement.replicas()) == 3)
+                .flatMap(MetadataCommand.Placement::replicas)
+                .containsOnly(1, 2, 3, 4, 5);
+    }
+
+    private List<MetadataCommand.Placement> restoredPlacements() {
+        return IntStream.range(-10, 10)
+                .mapToObj(seed -> ReplicaPlacement.restored(state, 0, ALL, seed))
+                .toList();
+    }
+
+    @Test
     void secondOfTwoConcurrentDropsIsRefused() {
         long id = sealedOn(1, 2, 3, 4);
 

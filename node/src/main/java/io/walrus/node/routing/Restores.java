@@ -277,12 +277,12 @@ final class Restores {
 
     /** Every node makes the same choice while the same nodes are live, so a restore can resume. */
     private Placement placement(int replicas, String partition, int segment) {
-        List<Integer> live = liveNodes.get().stream().sorted().toList();
+        Set<Integer> live = liveNodes.get();
         if (live.isEmpty()) {
             throw new RefusedException(ErrorCode.NO_LEADER, "no node is live yet; try again");
         }
-        int first = live.get(Math.floorMod(partition.hashCode() + segment, live.size()));
-        return ReplicaPlacement.first(metadata.view(), replicas, first, live);
+        return ReplicaPlacement.restored(
+                metadata.view(), replicas, live, partition.hashCode() + segment);
     }
 
     /** Runs a request on each of the nodes, and fails if any of them refuses it. */
