@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -35,6 +36,12 @@ final class BackupCheck {
         List<Integer> damaged = damagedAmong(numbers);
         if (!damaged.isEmpty()) {
             throw failure(damaged);
+        }
+        for (Path pack : directory.blocks().packsWithDamagedIndex()) {
+            streams.err()
+                    .printf(
+                            "Warning: the index of %s is damaged, but no entry is affected. Check the disk. The next 'walrus snapshot prune' replaces the file.%n",
+                            pack);
         }
     }
 

@@ -205,19 +205,18 @@ final class BackupDirectory implements AutoCloseable {
         snapshots.put(manifest.number(), file);
     }
 
-    /** The snapshots are durably gone on return, so their blocks may then be deleted. */
+    /**
+     * The snapshots are durably gone on return, so their blocks may then be deleted. Other blocks
+     * may then move into packs, where an earlier release would not find them.
+     */
     void delete(List<Integer> numbers) throws IOException {
-        if (!numbers.isEmpty()) {
-            useCurrentFormat();
-        }
+        useCurrentFormat();
         for (int number : numbers) {
             Files.delete(fileOf(number));
             snapshots.remove(number);
         }
         // An earlier command may have crashed before its sync.
-        if (Files.isDirectory(snapshotsDir)) {
-            BackupFiles.sync(snapshotsDir);
-        }
+        BackupFiles.sync(snapshotsDir);
     }
 
     private void useCurrentFormat() throws IOException {

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,8 @@ final class BlockStore implements AutoCloseable {
     /** The sizes of the packs and the data files of format 1, when the store was opened. */
     private final SortedMap<Path, Long> sizes = new TreeMap<>();
 
+    private final Set<Path> unindexed = new TreeSet<>();
+
     /** The copies that failed a read, and why. */
     private final Map<Location, String> damaged = new HashMap<>();
 
@@ -70,7 +73,11 @@ final class BlockStore implements AutoCloseable {
             Path file = pack.getValue();
             lastPack = pack.getKey();
             sizes.put(file, Files.size(file));
-            for (PackFile.Entry entry : PackFile.list(file)) {
+            PackFile.Listing listing = PackFile.list(file);
+            if (!listing.hasIndex()) {
+                unindexed.add(file);
+            }
+            for (PackFile.Entry entry : listing.entries()) {
                 remember(entry.key(), new Location(file, entry.position(), entry.bytes()));
             }
         }
@@ -78,6 +85,10 @@ final class BlockStore implements AutoCloseable {
 
     private void remember(String key, Location location) {
         index.computeIfAbsent(key, none -> new ArrayList<>(1)).add(0, location);
+    }
+
+    synchronized List<Path> packsWithDamagedIndex() {
+        return List.copyOf(unindexed);
     }
 
     /** Whether the block has a copy that is not known to be damaged. It reads nothing. */
@@ -234,12 +245,21 @@ final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * Deletes the files that hold none of the blocks, and rewrites those that hold few. A file is
-     * deleted only when its blocks are durable elsewhere. The store must not be used afterwards.
+     * Deletes the files that hold none of the blocks, and rewrites those that hold few or have a
+     * damaged index. A file is deleted only when its blocks are durable elsewhere. The store must
+     * not be used afterwards.
      *
      * @return the approximate number of bytes that this frees
      */
     synchronized long keepOnly(Set<BackupBlock> blocks, boolean isDryRun) throws IOException {
+        if (!isDryRun) {
+            // The copy that is kept may be in a pack whose name is not durable yet.
+            flush();
+        }
+        if (!blocks.stream().allMatch(this::has)) {
+            // These packs may hold the only copy of the blocks that were not found.
+            sizes.keySet().removeAll(unindexed);
+        }
         Map<Path, SortedMap<Location, List<BackupBlock>>> used = locate(blocks);
         var sparse = new TreeMap<Path, Long>();
         long freed = 0;
@@ -257,8 +277,9 @@ final class BlockStore implements AutoCloseable {
             for (Location copy : copies.keySet()) {
                 needed += PackFile.OVERHEAD_BYTES + copy.bytes();
             }
-            if (100 * needed < USED_PERCENT_MIN * file.getValue()) {
-                sparse.put(file.getKey(), file.getValue() - needed);
+            if (100 * needed < USED_PERCENT_MIN * file.getValue()
+                    || unindexed.contains(file.getKey())) {
+                sparse.put(file.getKey(), Math.max(0, file.getValue() - needed));
             }
         }
         for (var file : sparse.entrySet()) {

@@ -42,6 +42,9 @@ final class PackFile implements AutoCloseable {
         }
     }
 
+    /** The blocks of a pack. If its index is damaged, it may have more that cannot be found. */
+    record Listing(List<Entry> entries, boolean hasIndex) {}
+
     private final FileChannel file;
     private final ByteArrayOutputStream index = new ByteArrayOutputStream();
 
@@ -88,10 +91,12 @@ final class PackFile implements AutoCloseable {
         file.close();
     }
 
-    static List<Entry> list(Path pack) throws IOException {
+    static Listing list(Path pack) throws IOException {
         try (var file = new RandomAccessFile(pack.toFile(), "r")) {
             List<Entry> indexed = readIndex(file);
-            return indexed.isEmpty() ? readHeaders(file) : indexed;
+            return indexed.isEmpty()
+                    ? new Listing(readHeaders(file), false)
+                    : new Listing(indexed, true);
         }
     }
 

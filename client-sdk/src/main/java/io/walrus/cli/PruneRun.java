@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.StringJoiner;
 
 /** Deletes snapshots, and then the blocks that only they used. Nothing else deletes either. */
 final class PruneRun {
@@ -62,17 +64,21 @@ final class PruneRun {
         return store.keepOnly(used, isDryRun);
     }
 
+    /** The error names all damaged snapshots, because they can only be deleted together. */
     private BackupManifest readable(int number) throws IOException {
-        return directory
-                .intactSnapshot(number)
-                .orElseThrow(
-                        () ->
-                                new CliFailure(
-                                        ExitCode.REFUSED,
-                                        "%s is damaged, so nothing was deleted; put back a copy of that file, or run 'walrus snapshot delete %s %d'"
-                                                .formatted(
-                                                        directory.fileOf(number),
-                                                        directory,
-                                                        number)));
+        Optional<BackupManifest> snapshot = directory.intactSnapshot(number);
+        if (snapshot.isPresent()) {
+            return snapshot.get();
+        }
+        var damaged = new StringJoiner(" ");
+        for (int other : directory.numbers()) {
+            if (directory.intactSnapshot(other).isEmpty()) {
+                damaged.add(String.valueOf(other));
+            }
+        }
+        throw new CliFailure(
+                ExitCode.REFUSED,
+                "%s is damaged, so nothing was deleted; put back a copy of that file, or run 'walrus snapshot delete %s %s --yes'"
+                        .formatted(directory.fileOf(number), directory, damaged));
     }
 }
