@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.ClientMetrics;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -81,11 +82,19 @@ final class BackupCalls implements AutoCloseable {
     }
 
     private final Link link;
-    private volatile boolean hasRetried;
+    private volatile boolean wasInterrupted;
 
-    /** Takes over the connection. */
-    BackupCalls(ServerConnection connection) {
-        this(new ServerLink(connection));
+    /** Opens another connection to the same servers. */
+    BackupCalls(ServerConnection connection, FrameLimit limit) {
+        // If no request is in flight, the client reconnects without failing any.
+        var disconnects =
+                new ClientMetrics() {
+                    @Override
+                    public void connectionClosed() {
+                        wasInterrupted = true;
+                    }
+                };
+        this.link = new ServerLink(connection.withLimit(limit, disconnects));
     }
 
     BackupCalls(Link link) {
@@ -129,14 +138,14 @@ final class BackupCalls implements AutoCloseable {
             if (link.nanoTime() - sinceNanos > RetryingCalls.patienceNanosAfter(err)) {
                 throw ServerConnection.refused(err);
             }
-            hasRetried = true;
+            wasInterrupted = true;
             link.pause(RetryingCalls.PAUSE_MILLIS);
         }
     }
 
-    /** Whether any request has been repeated, as happens when a node restarts. */
-    boolean hasRetried() {
-        return hasRetried;
+    /** Whether a connection was lost or a request was repeated, as happens when a node restarts. */
+    boolean wasInterrupted() {
+        return wasInterrupted;
     }
 
     /**

@@ -117,8 +117,8 @@ record BackupManifest(
                     && BackupBlock.entriesIn(blocksOf(segment)) == segment.count();
         }
 
-        /** The number of entries at the start of a segment for which both have the same blocks. */
-        long sharedEntries(Part other, Segment segment) {
+        /** The blocks at the start of a segment that both have. */
+        List<BackupBlock> sharedBlocks(Part other, Segment segment) {
             List<BackupBlock> own = blocksOf(segment);
             List<BackupBlock> others = other.blocksOf(segment);
             int shared = 0;
@@ -126,7 +126,7 @@ record BackupManifest(
                     && own.get(shared).isSameAs(others.get(shared))) {
                 shared++;
             }
-            return BackupBlock.entriesIn(own.subList(0, shared));
+            return own.subList(0, shared);
         }
 
         /** The number of entries that remain to be copied. */

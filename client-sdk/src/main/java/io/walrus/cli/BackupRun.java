@@ -145,7 +145,7 @@ final class BackupRun {
         }
     }
 
-    /** While a request was being retried, the nodes may have been started from old copies. */
+    /** During an interruption, the nodes may have been started from old copies. */
     private void checkSameHistory(String clusterId, JsonObject cluster) throws IOException {
         var replaced =
                 new CliFailure(
@@ -154,11 +154,12 @@ final class BackupRun {
         if (!clusterId.equals(cluster.getString("id"))) {
             throw replaced;
         }
-        if (calls.hasRetried()) {
+        if (calls.wasInterrupted()) {
             calls.forEach(
                     List.copyOf(parts.values()),
                     part -> {
-                        if (!new PartitionCopy(source, store, part).isStillInCluster()) {
+                        if (!new PartitionCopy(source, store, part)
+                                .isStillInCluster(earlier(part))) {
                             throw replaced;
                         }
                     });
@@ -291,7 +292,7 @@ final class BackupRun {
     /** Returns false if the partition or one of its segments no longer exists. */
     private boolean copySegments(Part part, BackupProgress progress) throws IOException {
         var copy = new PartitionCopy(source, store, part);
-        if (!copy.copy(earlier(part), progress)) {
+        if (!copy.copy(earlier(part), options.repairs(), progress)) {
             return false;
         }
         copy.fillLostSegments(earlier(part));

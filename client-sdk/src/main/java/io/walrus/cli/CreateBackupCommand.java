@@ -56,7 +56,7 @@ final class CreateBackupCommand implements Runnable {
     @Option(
             names = "--repair",
             description =
-                    "Also read all earlier snapshots, and copy their damaged blocks from the cluster again.")
+                    "Also read all earlier snapshots, and copy their damaged blocks from the cluster again. Compare every reused block with the cluster.")
     private boolean repairs;
 
     @Option(
@@ -109,8 +109,8 @@ final class CreateBackupCommand implements Runnable {
         try (var directory = BackupDirectory.forWriting(dir);
                 var calls =
                         new BackupCalls(
-                                connection.withLimit(
-                                        new FrameLimit(FrameParser.FRAME_BYTES_MAX_CEILING, 0)))) {
+                                connection,
+                                new FrameLimit(FrameParser.FRAME_BYTES_MAX_CEILING, 0))) {
             var options = new BackupRun.Options(skipsLost, repairs, allowsOtherCluster);
             var run = new BackupRun(calls, directory, root.streams(), options);
             BackupManifest manifest = run.run(UUID.randomUUID(), Instant.now());

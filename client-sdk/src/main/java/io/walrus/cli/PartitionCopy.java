@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Gives one partition of a new snapshot its blocks.
@@ -15,8 +16,14 @@ import java.util.Optional;
  * <p>A block of the previous snapshot is reused only with proof that the cluster has the same
  * entries. Ids, segment numbers and counts prove nothing: a cluster that was started from an old
  * copy of its files uses them again for other entries.
+ *
+ * <p>The last blocks of a segment are proof of the ones before them. A segment only grows, and the
+ * digest covers the append times, so two histories that have diverged do not agree again.
  */
 final class PartitionCopy {
+
+    /** The number of blocks at the end of a segment that a run has the nodes read again. */
+    private static final int COMPARED_BLOCKS = 4;
 
     private final BackupSource source;
     private final BlockStore store;
@@ -32,15 +39,20 @@ final class PartitionCopy {
      * Returns false if the partition or one of its segments no longer exists.
      *
      * @param earlier the partition in the previous snapshot
+     * @param comparesAll whether each reused block is compared with the cluster
      */
-    boolean copy(Part earlier, BackupProgress progress) throws IOException {
+    boolean copy(Part earlier, boolean comparesAll, BackupProgress progress) throws IOException {
         for (Segment segment : part.segments()) {
             Map<Long, BackupBlock> candidates = earlier.blocksByOffset(segment);
+            boolean isProven =
+                    !comparesAll && part.missing(segment) > 0 && continues(earlier, segment);
             for (long offset = segment.count() - part.missing(segment);
                     offset < segment.count(); ) {
                 BackupBlock candidate = candidates.get(offset);
                 Optional<BackupBlock> block =
-                        candidate == null ? Optional.empty() : reuse(segment, offset, candidate);
+                        candidate == null
+                                ? Optional.empty()
+                                : reuse(segment, offset, candidate, isProven);
                 if (block.isEmpty()) {
                     block = fetch(segment, offset);
                 }
@@ -57,7 +69,36 @@ final class PartitionCopy {
         return true;
     }
 
-    private Optional<BackupBlock> reuse(Segment segment, long offset, BackupBlock candidate)
+    /** Returns whether the last blocks prove that the cluster has all of the earlier segment. */
+    private boolean continues(Part earlier, Segment segment) {
+        List<BackupBlock> blocks = earlier.blocksOf(segment);
+        long from = comparedFrom(blocks);
+        return from > 0
+                && BackupBlock.entriesIn(blocks) <= segment.count()
+                && compare(earlier, segment, from).allMatch(holds -> holds.orElse(false));
+    }
+
+    /**
+     * Returns the offset of the first of a snapshot's blocks that has to be compared. A backup of
+     * format 1 may itself be spliced from two histories, so its end proves nothing.
+     */
+    private static long comparedFrom(List<BackupBlock> blocks) {
+        return blocks.size() > COMPARED_BLOCKS && blocks.stream().allMatch(BackupBlock::hasSha256)
+                ? BackupBlock.entriesIn(blocks.subList(0, blocks.size() - COMPARED_BLOCKS))
+                : 0;
+    }
+
+    /** Asks the cluster about one block after another, as the stream is consumed. */
+    private Stream<Optional<Boolean>> compare(Part owner, Segment segment, long from) {
+        return owner.blocksByOffset(segment).tailMap(from).entrySet().stream()
+                .map(
+                        block ->
+                                source.holds(
+                                        part, segment.number(), block.getKey(), block.getValue()));
+    }
+
+    private Optional<BackupBlock> reuse(
+            Segment segment, long offset, BackupBlock candidate, boolean isProven)
             throws IOException {
         if (offset + candidate.entries() > segment.count()) {
             return Optional.empty();
@@ -67,7 +108,10 @@ final class PartitionCopy {
             stored = stored(candidate);
         }
         return stored.filter(
-                block -> source.holds(part, segment.number(), offset, block).orElse(false));
+                block ->
+                        isProven
+                                || source.holds(part, segment.number(), offset, block)
+                                        .orElse(false));
     }
 
     /** Returns the block with its SHA-256, which takes a read if it is of format 1. */
@@ -107,7 +151,7 @@ final class PartitionCopy {
         for (int at = segments.size() - 1; at >= 0; at--) {
             Segment segment = segments.get(at);
             if (!segment.isLost()) {
-                isSameHistory |= part.sharedEntries(earlier, segment) > 0;
+                isSameHistory |= !part.sharedBlocks(earlier, segment).isEmpty();
             } else if (earlier.hasAllOf(segment)) {
                 var blocks = new ArrayList<BackupBlock>();
                 for (BackupBlock block : earlier.blocksOf(segment)) {
@@ -132,13 +176,11 @@ final class PartitionCopy {
     }
 
     /** Returns false if the cluster now has other entries in the place of a block. */
-    boolean isStillInCluster() {
+    boolean isStillInCluster(Part earlier) {
         for (Segment segment : part.segments()) {
-            for (var block : part.blocksByOffset(segment).entrySet()) {
-                if (!source.holds(part, segment.number(), block.getKey(), block.getValue())
-                        .orElse(true)) {
-                    return false;
-                }
+            long from = comparedFrom(earlier.sharedBlocks(part, segment));
+            if (!compare(part, segment, from).allMatch(holds -> holds.orElse(true))) {
+                return false;
             }
         }
         return true;

@@ -104,7 +104,7 @@ final class RestoreBackupCommand implements Runnable {
     private void abort(WalrusCommand root) {
         ServerConnection connection = root.connect(spec.commandLine(), server);
         FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
-        try (var calls = new BackupCalls(connection.withLimit(limit))) {
+        try (var calls = new BackupCalls(connection, limit)) {
             root.writeLine(
                     RestoreRun.abort(calls)
                             ? "Aborted the restore. The nodes delete what it had copied."
@@ -116,7 +116,7 @@ final class RestoreBackupCommand implements Runnable {
         try (var directory = BackupDirectory.forReading(from)) {
             ServerConnection connection = root.connect(spec.commandLine(), server);
             FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
-            try (var calls = new BackupCalls(connection.withLimit(limit))) {
+            try (var calls = new BackupCalls(connection, limit)) {
                 report(
                         root,
                         new RestoreRun(calls, limit, directory, chosen, root.streams())

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.walrus.client.ClientMetrics;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
@@ -56,8 +57,15 @@ final class ServerConnection implements AutoCloseable {
 
     /** Another connection to the same servers, with their own limit; the caller closes it. */
     ServerConnection withLimit(FrameLimit limit) {
+        return withLimit(limit, options.getMetrics());
+    }
+
+    ServerConnection withLimit(FrameLimit limit, ClientMetrics metrics) {
         return new ServerConnection(
-                new WalrusClientOptions(options).setFrameBytesMax(limit.bytesMax()), limit);
+                new WalrusClientOptions(options)
+                        .setFrameBytesMax(limit.bytesMax())
+                        .setMetrics(metrics),
+                limit);
     }
 
     FrameLimit frameLimit() {

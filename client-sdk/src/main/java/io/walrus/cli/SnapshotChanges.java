@@ -68,7 +68,7 @@ final class SnapshotChanges {
             if (segment.number() >= firstKept) {
                 differing +=
                         BackupBlock.entriesIn(old.blocksOf(segment))
-                                - now.sharedEntries(old, segment);
+                                - BackupBlock.entriesIn(now.sharedBlocks(old, segment));
             }
         }
         if (differing > 0) {
