@@ -61,6 +61,12 @@ final class RestoreBackupCommand implements Runnable {
     private @Nullable String newName;
 
     @Option(
+            names = "--keep-all",
+            description =
+                    "Turn retention off for the topics, so that an age limit does not remove their old entries at once. This requires --topic.")
+    private boolean keepsAll;
+
+    @Option(
             names = "--abort",
             description =
                     "Abandon the cluster's unfinished restore, and delete what it has copied.")
@@ -89,6 +95,9 @@ final class RestoreBackupCommand implements Runnable {
             throw new CommandLine.ParameterException(
                     command, "--as requires exactly one --topic, got " + given.size());
         }
+        if (keepsAll && given.isEmpty()) {
+            throw new CommandLine.ParameterException(command, "--keep-all requires --topic");
+        }
         var names = new TreeMap<String, String>();
         for (String topic : given) {
             String name = WalrusCommand.topic(command, Objects.requireNonNullElse(newName, topic));
@@ -98,7 +107,7 @@ final class RestoreBackupCommand implements Runnable {
             }
             names.put(WalrusCommand.topic(command, topic), name);
         }
-        return new RestoredTopics(names);
+        return new RestoredTopics(names, keepsAll);
     }
 
     private void abort(WalrusCommand root) {

@@ -1,9 +1,11 @@
 package io.walrus.cli;
 
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.BackupManifest.Part;
 import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,8 +20,9 @@ import java.util.stream.Collectors;
  *
  * @param names the new name of each topic, by its name in the snapshot; empty for a restore of the
  *     whole cluster
+ * @param keepsAll whether the topics keep everything, instead of following their retention rules
  */
-record RestoredTopics(SortedMap<String, String> names) {
+record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
 
     boolean isWholeCluster() {
         return names.isEmpty();
@@ -77,10 +80,12 @@ record RestoredTopics(SortedMap<String, String> names) {
                                                     Objects.requireNonNull(
                                                             ids.get(group.partitionId()))))
                             .orElseGet(() -> newName(part));
-            renamed.add(
-                    new Part(
-                            part.snapshot().copy().put("name", name).put("id", ids.get(part.id())),
-                            part.blocks()));
+            JsonObject snapshot =
+                    part.snapshot().copy().put("name", name).put("id", ids.get(part.id()));
+            if (keepsAll && !part.isInternal()) {
+                snapshot.getJsonObject("settings").put("retention", Retention.EVERYTHING.word());
+            }
+            renamed.add(new Part(snapshot, part.blocks()));
         }
         return renamed;
     }

@@ -97,7 +97,7 @@ public final class BackupCommands {
         return run(
                 streams -> {
                     try (var directory = BackupDirectory.forReading(dir)) {
-                        var topics = new RestoredTopics(new TreeMap<>(names));
+                        var topics = new RestoredTopics(new TreeMap<>(names), false);
                         var limit = new FrameLimit(1 << 20, 0);
                         return new RestoreRun(calls(connection), limit, directory, topics, streams)
                                 .run(OptionalInt.of(snapshot))
