@@ -9,6 +9,7 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -241,6 +243,113 @@ final class BackupSnapshotsTest {
         byte[] whole = Files.readAllBytes(pack(1));
         Files.write(pack(1), Arrays.copyOf(whole, whole.length - 20));
 
+        assertThat(cli("backup %s --verify").succeeded().err()).contains("index of " + pack(1));
+
+        cli("snapshot prune %s --keep-last 1 --yes").succeeded();
+        assertThat(cli("backup %s --verify").succeeded().err()).isEmpty();
+    }
+
+    @Test
+    void pruningKeepsADamagedPackThatMayHaveTheOnlyCopy() throws IOException {
+        cluster.run("REGISTER gone", "PUT gone unique");
+        backUp();
+        byte[] damaged = Files.readAllBytes(pack(1));
+        Arrays.fill(damaged, 0, 36, (byte) 0);
+        damaged[damaged.length - 1] ^= 1;
+        Files.write(pack(1), damaged);
+        cluster.run("DELETE gone");
+        backUp();
+
+        cli("snapshot prune %s --keep-last 2 --yes").succeeded();
+        assertThat(pack(1)).hasBinaryContent(damaged);
+
+        cli("snapshot prune %s --keep-last 1 --yes").succeeded();
+        assertThat(pack(1)).doesNotExist();
+    }
+
+    @Test
+    void adviceForSeveralDamagedManifestsWorks() throws IOException {
+        for (int run = 0; run < 3; run++) {
+            backUp();
+        }
+        damage(backup.resolve("snapshots/00000001.jsonl"), "cursor");
+        damage(backup.resolve("snapshots/00000002.jsonl"), "cursor");
+        String advice = "snapshot delete %s 1 2 --yes";
+
+        assertThat(cli("snapshot delete %s 1 --yes").failedWith(1))
+                .contains(advice.formatted(backup));
+
+        cli(advice).succeeded();
+    }
+
+    @Test
+    void keepAllTurnsRetentionOffInEveryPartition() {
+        cluster.run("KEEP t age=86400000", "PARTS t 2");
+        backUp();
+
+        cli("restore %s --keep-all").failedWith(2);
+        cli("restore %s --topic t --as u --keep-all").succeeded();
+
+        cluster.run("KEEP t everything");
+        for (String partition : List.of("@0", "@1")) {
+            assertThat(state("u" + partition).getValue("retention"))
+                    .isNotNull()
+                    .isEqualTo(state("t" + partition).getValue("retention"));
+        }
+    }
+
+    @Test
+    void laterRunComparesOnlyTheEndOfASegmentUnlessItRepairs() throws IOException {
+        for (int run = 0; run < 6; run++) {
+            cluster.run("PUT t entry" + run);
+            backUp();
+        }
+
+        assertThat(digestsOfSecondSegment("backup ")).isEqualTo(4);
+        assertThat(digestsOfSecondSegment("backup --repair ")).isEqualTo(6);
+    }
+
+    private int digestsOfSecondSegment(String command) throws IOException {
+        var count = new AtomicInteger();
+        CliResult result =
+                cluster.cli(
+                        command + backup,
+                        request -> {
+                            count.addAndGet(request.contains("DIGEST t@0 2 ") ? 1 : 0);
+                            return request;
+                        });
+        assertThat(result.succeeded().out()).contains("8 entries", "(0 bytes new)");
+        return count.get();
+    }
+
+    @Test
+    void damagedBlockOfFormat1IsRepaired() throws Exception {
+        copyFormat1();
+        try (var restored = new BackupCluster(dir.resolve("restored"), 1)) {
+            restored.cli("restore " + backup).succeeded();
+            damage(backup.resolve("00000001.data"), "second");
+            cli("backup %s --verify").failedWith(1);
+
+            restored.cli("backup --repair --allow-other-cluster " + backup).succeeded();
+        }
+
+        cli("snapshot prune %s --keep-last 2 --yes").succeeded();
+        cli("backup %s --verify").succeeded();
+        cli("restore %s --snapshot 1 --topic t --as old").succeeded();
+        assertThat(cluster.ask("GET old")).isEqualTo("OK second");
+    }
+
+    @Test
+    void pruningConvertsADirectoryOfFormat1BeforeItMovesBlocks() throws Exception {
+        copyFormat1();
+        Path data = backup.resolve("00000001.data");
+        Files.write(data, new byte[1_000], StandardOpenOption.APPEND);
+
+        cli("snapshot prune %s --keep-last 1 --yes").succeeded();
+
+        assertThat(data).doesNotExist();
+        assertThat(backup.resolve("manifest.jsonl"))
+                .hasSameBinaryContentAs(resource("/backup-format-2/manifest.jsonl"));
         cli("backup %s --verify").succeeded();
     }
 
@@ -263,11 +372,7 @@ final class BackupSnapshotsTest {
 
     @Test
     void directoryOfFormat1KeepsItsBackupAsTheFirstSnapshot() throws Exception {
-        Path golden = resource("/backup-format-1");
-        Files.createDirectory(backup);
-        for (String name : List.of("manifest.jsonl", "00000001.data")) {
-            Files.copy(golden.resolve(name), backup.resolve(name));
-        }
+        Path golden = copyFormat1();
         assertThat(snapshots()).containsExactly(1);
         try (var restored = new BackupCluster(dir.resolve("restored"), 1)) {
             restored.cli("restore " + backup).succeeded();
@@ -320,6 +425,16 @@ final class BackupSnapshotsTest {
                         .endsWith("------");
             }
         }
+    }
+
+    /** Returns the original. */
+    private Path copyFormat1() throws IOException, URISyntaxException {
+        Path golden = resource("/backup-format-1");
+        Files.createDirectory(backup);
+        for (String name : List.of("manifest.jsonl", "00000001.data")) {
+            Files.copy(golden.resolve(name), backup.resolve(name));
+        }
+        return golden;
     }
 
     private CliResult backUp() {

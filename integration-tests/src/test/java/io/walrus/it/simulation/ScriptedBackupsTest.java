@@ -6,6 +6,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.BackupCommands;
 import io.walrus.cli.BackupCommands.Result;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.SegmentId;
@@ -61,6 +62,25 @@ final class ScriptedBackupsTest {
                     assertThat(restored(script, 2)).containsExactly("old", "a", "b");
                     assertThat(restored(script, 3))
                             .isEqualTo(Stream.concat(Stream.of("old"), others.stream()).toList());
+                });
+    }
+
+    @Test
+    void historyThatDivergedBeforeTheComparedBlocksIsNotSpliced() {
+        run(
+                script -> {
+                    for (String entry : List.of("old", "a", "b", "c", "d", "e")) {
+                        script.append(List.of(entry));
+                        backUp(script);
+                    }
+                });
+        run(
+                script -> {
+                    script.append(List.of("old"));
+                    script.append(List.of("x", "b", "c", "d", "e"));
+
+                    assertThat(backUp(script).messages()).contains("up to 5 entries of orders");
+                    assertThat(restored(script, 7)).containsExactly("old", "x", "b", "c", "d", "e");
                 });
     }
 
@@ -231,6 +251,28 @@ final class ScriptedBackupsTest {
                             .extracting(StoredRecord::topicOffset)
                             .containsExactly(0L, 2L);
                 });
+        run(script -> restoreBesideAnOlderNode(script, other));
+    }
+
+    /** Level 8 cannot record that a segment was given up, so the segment is merely missing. */
+    private static void restoreBesideAnOlderNode(Script script, Path backup) {
+        Consensus consensus = script.cluster.consensus;
+        consensus.limitFeatureLevel(FeatureLevel.OPERATIONS);
+        script.clients.insist(new Command.Delete(TOPIC));
+
+        Result result =
+                script.clients.await(
+                        BlockingClient.start(
+                                script.clients,
+                                link -> new BackupCommands(backup).restore(link, 1, Map.of())));
+
+        assertThat(result.isDone()).as(result.messages()).isTrue();
+        ClusterMetadata state = consensus.state();
+        assertThat(state.featureLevel()).isEqualTo(FeatureLevel.OPERATIONS);
+        assertThat(state.topic(TOPIC).orElseThrow().segments())
+                .filteredOn(segment -> segment.isLost(state) && !segment.isSealedEmpty())
+                .singleElement()
+                .matches(segment -> !segment.isGivenUp());
     }
 
     private static void run(Consumer<Script> steps) {
