@@ -67,7 +67,7 @@ public interface Disk extends Closeable {
     /** Makes all creations, renames and removals in a directory durable. */
     void syncDirectory(Path dir) throws IOException;
 
-    /** Bytes that may still be written below a directory. */
+    /** Bytes that may still be written below a directory; the maximum if its size is unknown. */
     long availableBytes(Path dir) throws IOException;
 
     /**

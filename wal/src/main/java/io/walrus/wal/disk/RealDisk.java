@@ -1,6 +1,7 @@
 package io.walrus.wal.disk;
 
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,6 +14,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
@@ -185,9 +187,20 @@ public final class RealDisk implements Disk {
         }
     }
 
+    /**
+     * {@link Files#getFileStore} would parse the mount table on every call, and fail where that
+     * lacks the directory, as in a chroot.
+     */
     @Override
     public long availableBytes(Path dir) throws IOException {
-        return Files.getFileStore(dir).getUsableSpace();
+        File file = dir.toFile();
+        long usable = file.getUsableSpace();
+        if (usable > 0 || file.getTotalSpace() > 0) {
+            return usable;
+        }
+        // Zero also stands for an error, which this call throws.
+        Files.readAttributes(dir, BasicFileAttributes.class);
+        return Long.MAX_VALUE;
     }
 
     @Override
