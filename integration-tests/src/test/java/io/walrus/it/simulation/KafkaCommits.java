@@ -71,26 +71,20 @@ final class KafkaCommits {
         return atCoordinator(
                 link ->
                         link.send(request, 9, OffsetCommitResponseData.class)
-                                .map(
-                                        reply -> {
-                                            boolean isStored =
-                                                    reply.filter(
-                                                                    data ->
-                                                                            data.topics()
-                                                                                            .get(0)
-                                                                                            .partitions()
-                                                                                            .get(0)
-                                                                                            .errorCode()
-                                                                                    == Errors.NONE
-                                                                                            .code())
-                                                            .isPresent();
-                                            if (isStored) {
-                                                current = commit;
-                                            } else {
-                                                unknown.add(commit);
-                                            }
-                                            return isStored;
-                                        }));
+                                .map(reply -> committed(commit, reply)));
+    }
+
+    private boolean committed(Commit commit, Optional<OffsetCommitResponseData> reply) {
+        boolean isStored =
+                reply.map(data -> data.topics().get(0).partitions().get(0))
+                        .filter(result -> result.errorCode() == Errors.NONE.code())
+                        .isPresent();
+        if (isStored) {
+            current = commit;
+        } else {
+            unknown.add(commit);
+        }
+        return isStored;
     }
 
     /** Reads the committed offset and checks it. Completes with whether it could be read. */
@@ -107,38 +101,18 @@ final class KafkaCommits {
                                                 .setGroupId(group)
                                                 .setTopics(List.of(wanted))));
         return atCoordinator(
-                link ->
-                        link.send(request, 9, OffsetFetchResponseData.class)
-                                .map(
-                                        reply -> {
-                                            Optional<Commit> found =
-                                                    reply.map(data -> data.groups().get(0))
-                                                            .filter(
-                                                                    answer ->
-                                                                            answer.errorCode()
-                                                                                    == Errors.NONE
-                                                                                            .code())
-                                                            .map(
-                                                                    answer ->
-                                                                            answer.topics()
-                                                                                    .get(0)
-                                                                                    .partitions()
-                                                                                    .get(0))
-                                                            .filter(
-                                                                    answer ->
-                                                                            answer.errorCode()
-                                                                                    == Errors.NONE
-                                                                                            .code())
-                                                            .map(
-                                                                    answer ->
-                                                                            new Commit(
-                                                                                    answer
-                                                                                            .committedOffset(),
-                                                                                    answer
-                                                                                            .metadata()));
-                                            found.ifPresent(this::check);
-                                            return found.isPresent();
-                                        }));
+                link -> link.send(request, 9, OffsetFetchResponseData.class).map(this::fetched));
+    }
+
+    private boolean fetched(Optional<OffsetFetchResponseData> reply) {
+        Optional<Commit> found =
+                reply.map(data -> data.groups().get(0))
+                        .filter(answer -> answer.errorCode() == Errors.NONE.code())
+                        .map(answer -> answer.topics().get(0).partitions().get(0))
+                        .filter(answer -> answer.errorCode() == Errors.NONE.code())
+                        .map(answer -> new Commit(answer.committedOffset(), answer.metadata()));
+        found.ifPresent(this::check);
+        return found.isPresent();
     }
 
     private void check(Commit found) {

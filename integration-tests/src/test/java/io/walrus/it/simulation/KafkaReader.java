@@ -79,25 +79,17 @@ final class KafkaReader {
                                 .setTopic(partition.topic)
                                 .setPartitions(List.of(wanted)));
         return link.send(request, 4, OffsetForLeaderEpochResponseData.class)
-                .onSuccess(
-                        reply ->
-                                reply.ifPresent(
-                                        data -> {
-                                            long end =
-                                                    data.topics()
-                                                            .iterator()
-                                                            .next()
-                                                            .partitions()
-                                                            .get(0)
-                                                            .endOffset();
-                                            partition.expect(
-                                                    end < 0 || end >= position,
-                                                    () ->
-                                                            "epoch %d ends at %d, but a consumer has read it up to %d"
-                                                                    .formatted(
-                                                                            epoch, end, position));
-                                        }))
+                .onSuccess(reply -> reply.ifPresent(this::checkEndOfEpoch))
                 .mapEmpty();
+    }
+
+    private void checkEndOfEpoch(OffsetForLeaderEpochResponseData reply) {
+        long end = reply.topics().iterator().next().partitions().get(0).endOffset();
+        partition.expect(
+                end < 0 || end >= position,
+                () ->
+                        "epoch %d ends at %d, but a consumer has read it up to %d"
+                                .formatted(epoch, end, position));
     }
 
     private Future<Void> fetch(KafkaLink link) {
@@ -118,18 +110,13 @@ final class KafkaReader {
         return link.send(request, 12, FetchResponseData.class)
                 .compose(
                         reply ->
-                                reply.map(
-                                                data ->
-                                                        fetched(
-                                                                link,
-                                                                data.responses()
-                                                                        .get(0)
-                                                                        .partitions()
-                                                                        .get(0)))
-                                        .orElseGet(Future::succeededFuture));
+                                reply.isEmpty()
+                                        ? Future.succeededFuture()
+                                        : fetched(link, reply.get()));
     }
 
-    private Future<Void> fetched(KafkaLink link, FetchResponseData.PartitionData result) {
+    private Future<Void> fetched(KafkaLink link, FetchResponseData reply) {
+        FetchResponseData.PartitionData result = reply.responses().get(0).partitions().get(0);
         if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
             return reset(link);
         }

@@ -105,21 +105,19 @@ final class KafkaWriter implements RecordProducer.Route {
                 .onSuccess(
                         all -> {
                             link.close();
-                            List<Long> offsets =
-                                    results.stream()
-                                            .map(Future::result)
-                                            .filter(
-                                                    result ->
-                                                            result.errorCode()
-                                                                    == Errors.NONE.code())
-                                            .map(PartitionProduceResponse::baseOffset)
-                                            .toList();
-                            partition.expect(
-                                    offsets.equals(offsets.stream().sorted().toList()),
-                                    () ->
-                                            "the batches of one connection got the offsets "
-                                                    + offsets);
+                            checkOrder(all.list());
                         });
+    }
+
+    private void checkOrder(List<PartitionProduceResponse> results) {
+        List<Long> offsets =
+                results.stream()
+                        .filter(result -> result.errorCode() == Errors.NONE.code())
+                        .map(PartitionProduceResponse::baseOffset)
+                        .toList();
+        partition.expect(
+                offsets.equals(offsets.stream().sorted().toList()),
+                () -> "the batches of one connection got the offsets " + offsets);
     }
 
     private Future<PartitionProduceResponse> send(
