@@ -508,6 +508,7 @@ final class NodeWiring {
 
     /** Stops all that was started, and then fails with the first failure, if any. */
     Future<Void> stop() {
+        MemoryAudit.beforeStop(memory);
         isStopping = true;
         services.tryFail("the node is stopping");
         if (plane != null) {
@@ -524,8 +525,7 @@ final class NodeWiring {
                 .eventually(this::closePeers)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
-                .andThen(stopped -> scheduler.close())
-                .andThen(stopped -> memory.owner().close());
+                .andThen(stopped -> scheduler.close());
     }
 
     private Future<Void> closePeers() {

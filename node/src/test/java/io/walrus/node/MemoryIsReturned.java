@@ -10,8 +10,8 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * After each test, waits until the memory budgets of all nodes in this JVM are at zero, whether
- * they are still running or have stopped. JUnit finds this by its service file.
+ * After each test, waits until the {@link MemoryAudit} of all nodes in this JVM finds nothing.
+ * JUnit finds this by its service file.
  */
 public final class MemoryIsReturned implements AfterEachCallback, AfterAllCallback {
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * After each test, waits until the nodes that its class has started in this JVM have their memory
- * budgets at zero. JUnit finds this by its service file.
+ * After each test, waits until the {@link MemoryAudit} of the nodes that its class has started in
+ * this JVM finds nothing. JUnit finds this by its service file.
  */
 public final class MemoryIsReturned
         implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {

@@ -58,10 +58,13 @@ public final class GroupMemory {
 
     /** Keeps entries, and charges the budget for them, until they are released or idle. */
     void keep(ReadAhead owner, List<PlacedEntry> entries, long bytes) {
-        release(owner);
         Reservation reserved = readAhead.newReservation();
         reserved.add(bytes);
-        cache.put(owner, new Cached(entries, reserved, new AtomicLong(clockNanos.getAsLong())));
+        var usedNanos = new AtomicLong(clockNanos.getAsLong());
+        Cached replaced = cache.put(owner, new Cached(entries, reserved, usedNanos));
+        if (replaced != null) {
+            replaced.memory().close();
+        }
         ticker.request();
     }
 

@@ -180,7 +180,10 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private void endIfDone() {
         if (isDisconnected && started.isEmpty() && waiting.isEmpty() && !reader.isBlocked()) {
-            memory.close();
+            if (unsentBytes > 0) {
+                replies.close();
+            }
+            memory.closeExpectingEmpty();
         }
     }
 
@@ -213,12 +216,12 @@ final class KafkaConnection implements FrameReader.Owner {
         isProducing = frame.isProduce();
         runner.run(
                 frame,
+                replies,
                 holdsBack -> {
                     exchange.holdsBack = holdsBack;
                     scheduleTurn();
                 },
                 result -> {
-                    replies.add(ReplyEncoder.lengthOf(result.reply()));
                     exchange.result = result;
                     scheduleTurn();
                 });

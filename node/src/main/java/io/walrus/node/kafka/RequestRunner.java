@@ -4,6 +4,7 @@ import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
 import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -52,6 +54,11 @@ final class RequestRunner {
 
         static Result close(String reason) {
             return new Result(List.of(), reason);
+        }
+
+        private Result chargedTo(Reservation replies) {
+            replies.add(ReplyEncoder.lengthOf(reply));
+            return this;
         }
     }
 
@@ -95,13 +102,16 @@ final class RequestRunner {
     }
 
     /**
-     * Starts a request on the event loop, and reports its result once, on any thread. The request's
-     * memory is released after that, however the request ends.
+     * Starts a request on the event loop, and reports its result once, on any thread. By then the
+     * request's memory has been released, however the request ends.
      *
+     * @param replies is charged for the reply before that release
      * @param holdsBack see {@link KafkaRequest#holdsBack}
      */
-    void run(Frame frame, Consumer<Boolean> holdsBack, Consumer<Result> done) {
-        var unused = frame.memory().closeAfter(() -> start(frame, holdsBack).thenAccept(done));
+    void run(Frame frame, Reservation replies, Consumer<Boolean> holdsBack, Consumer<Result> done) {
+        Supplier<CompletionStage<Result>> request =
+                () -> start(frame, holdsBack).thenApply(result -> result.chargedTo(replies));
+        var unused = frame.memory().closeAfter(request).thenAccept(done);
     }
 
     private CompletionStage<Result> start(Frame frame, Consumer<Boolean> holdsBack) {

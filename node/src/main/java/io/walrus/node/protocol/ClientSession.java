@@ -502,14 +502,22 @@ final class ClientSession {
     private void forgetRequests() {
         closing = true;
         dispatcher.leave();
-        // Requests that are still running keep their memory until they end.
-        unanswered.stream()
-                .filter(batch -> !batch.isSettled())
-                .forEach(batch -> batch.moveMemoryTo(memory.owner()));
+        if (!isQuiet() || unsentBytes > 0) {
+            replies.close();
+        }
+        for (RequestBatch batch : List.copyOf(unanswered)) {
+            if (batch.isSettled()) {
+                batch.release();
+            } else {
+                // Requests that are still running keep their memory until they end.
+                batch.moveMemoryTo(memory.owner());
+            }
+        }
+        waiting.forEach(RequestBatch::release);
         unanswered.clear();
         waiting.clear();
         intake.close();
-        dispatcher.memory().close();
+        dispatcher.memory().closeExpectingEmpty();
         if (paused) {
             setPaused(false);
         }

@@ -83,12 +83,15 @@ final class LocalSession {
                                                             opened.result(),
                                                             new AccessGate(AccessRules::open),
                                                             false);
-                                    if (dispatcher != null) {
-                                        finished.future()
-                                                .onComplete(done -> dispatcher.memory().close());
-                                    }
+                                    finished.future().onComplete(done -> closeMemory());
                                     takeArrived();
                                 }));
+    }
+
+    private void closeMemory() {
+        if (dispatcher != null) {
+            dispatcher.memory().closeExpectingEmpty();
+        }
     }
 
     /** Carries out one command; the answer is called once, also for a refusal. */

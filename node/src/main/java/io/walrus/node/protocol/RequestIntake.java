@@ -43,7 +43,7 @@ final class RequestIntake {
     /** What is charged to {@link Use#UNPARSED} while the intake is blocked. */
     private long parkedBytes;
 
-    private boolean isWaiting;
+    private @Nullable Reservation awaited;
     private boolean isPeer;
     private boolean isClosed;
 
@@ -91,7 +91,7 @@ final class RequestIntake {
         int frame = parser.pendingFrameBytes();
         long wanted = Math.max(frame, pending + (read == null ? 0L : read.length()));
         boolean isCovered =
-                !isWaiting && (wanted <= coveredBytes || tryCover(wanted, inFlightBytes));
+                awaited == null && (wanted <= coveredBytes || tryCover(wanted, inFlightBytes));
         if (!isCovered && (frame == pending || frame > coveredBytes)) {
             block(wanted);
             return null;
@@ -175,21 +175,19 @@ final class RequestIntake {
             parser.trim();
         }
         park(parser.pendingBytes() + unparsed.stream().mapToLong(Buffer::length).sum());
-        if (!isWaiting && !isPeer) {
-            isWaiting = true;
-            Reservation awaited = connection.newReservation(memory.budget(Use.REQUESTS));
-            awaited.addLater(
+        if (awaited == null && !isPeer) {
+            Reservation later = connection.newReservation(memory.budget(Use.REQUESTS));
+            awaited = later;
+            later.addLater(
                     NodeMemory.COPIES * wantedBytes,
                     true,
-                    () -> context.runOnContext(turn -> granted(awaited, wantedBytes)));
+                    () -> context.runOnContext(turn -> granted(later, wantedBytes)));
         }
     }
 
     private void granted(Reservation granted, long wireBytes) {
-        isWaiting = false;
-        if (isClosed) {
-            granted.close();
-        } else {
+        if (!isClosed) {
+            awaited = null;
             cover(granted, wireBytes);
             unblocked.run();
         }
@@ -227,6 +225,9 @@ final class RequestIntake {
         isClosed = true;
         unparsed.clear();
         parser.discard();
+        if (awaited != null) {
+            awaited.close();
+        }
         park(0);
         cover(null, 0);
     }

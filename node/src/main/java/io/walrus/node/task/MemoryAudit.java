@@ -2,20 +2,34 @@ package io.walrus.node.task;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
  * Lets a test check that the nodes in its JVM return their memory, however they were started. It
  * keeps nothing unless an audit is open. Thread-safe.
+ *
+ * <p>A running node must get back to zero. A node that stops abandons its work in flight, so it may
+ * keep the reservations that such work still referred to, but no others. In both cases, no
+ * connection may have ended with memory that its requests should have released.
  */
 public final class MemoryAudit implements AutoCloseable {
 
     private static final Set<MemoryAudit> OPEN = new CopyOnWriteArraySet<>();
 
-    private record Audited(int nodeId, NodeMemory memory) {}
+    private static final class Audited {
+        final int nodeId;
+        volatile boolean isStopping;
+        volatile int lostReservations;
 
-    private final Set<Audited> nodes = new CopyOnWriteArraySet<>();
+        Audited(int nodeId) {
+            this.nodeId = nodeId;
+        }
+    }
+
+    private final Map<NodeMemory, Audited> nodes = new ConcurrentHashMap<>();
 
     private MemoryAudit() {}
 
@@ -28,19 +42,42 @@ public final class MemoryAudit implements AutoCloseable {
 
     /** Adds a new node to the open audits. */
     public static void register(int nodeId, NodeMemory memory) {
-        OPEN.forEach(audit -> audit.nodes.add(new Audited(nodeId, memory)));
+        OPEN.forEach(audit -> audit.add(nodeId, memory));
     }
 
-    /** Describes each node whose budgets are not all at zero. */
-    public List<String> findings() {
-        var findings = new ArrayList<String>();
-        for (Audited node : nodes) {
-            var used = node.memory().usedBytes();
-            if (!used.isEmpty()) {
-                findings.add("node %d has not returned %s".formatted(node.nodeId(), used));
+    void add(int nodeId, NodeMemory memory) {
+        memory.root().audit();
+        nodes.put(memory, new Audited(nodeId));
+    }
+
+    /** Call it before a node drops any work. Only the first call counts. */
+    public static void beforeStop(NodeMemory memory) {
+        for (MemoryAudit audit : OPEN) {
+            Audited node = audit.nodes.get(memory);
+            if (node != null && !node.isStopping) {
+                node.lostReservations = memory.root().countLost();
+                node.isStopping = true;
             }
         }
+    }
+
+    /** Describes the leaks, and the running nodes whose budgets are not all at zero yet. */
+    public List<String> findings() {
+        var findings = new ArrayList<String>();
+        nodes.forEach((memory, node) -> addFindings(memory, node, findings));
         return findings;
+    }
+
+    private static void addFindings(NodeMemory memory, Audited node, List<String> findings) {
+        var leaked = memory.leakedBytes();
+        if (!leaked.isEmpty()) {
+            findings.add(
+                    "node %d held %s until a connection closed".formatted(node.nodeId, leaked));
+        }
+        var used = memory.usedBytes();
+        if (!used.isEmpty() && (!node.isStopping || node.lostReservations > 0)) {
+            findings.add("node %d has not returned %s".formatted(node.nodeId, used));
+        }
     }
 
     @Override

@@ -1,7 +1,8 @@
 package io.walrus.node.task;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Comparator;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -16,21 +17,25 @@ public final class MemoryBudget {
 
     private static final System.Logger LOG = System.getLogger(MemoryBudget.class.getName());
 
-    record Waiter(long bytes, boolean mayOvertake, Runnable granted) {}
+    /** The numbers are unique, and give the order of arrival. */
+    record Waiter(long number, long bytes, boolean mayOvertake, Runnable granted) {}
 
     private final long limitBytes;
     private final MemoryOwner node;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final Deque<Waiter> waiters = new ArrayDeque<>();
+    private final AtomicLong leakedBytes = new AtomicLong();
+    private final NavigableSet<Waiter> waiters =
+            new TreeSet<>(Comparator.comparingLong(Waiter::number));
 
     /** Includes a waiter whose callback is running, so that no later caller overtakes it. */
     private volatile int waiting;
 
+    private long arrivals;
     private boolean isGranting;
     private boolean isNewestNext;
 
     public MemoryBudget(long limitBytes) {
-        this(limitBytes, new MemoryOwner());
+        this(limitBytes, new RootOwner());
     }
 
     MemoryBudget(long limitBytes, MemoryOwner node) {
@@ -53,7 +58,7 @@ public final class MemoryBudget {
 
     /** Call {@link #grant} afterwards, without holding a lock. */
     synchronized Waiter enqueue(long bytes, boolean mayOvertake, Runnable granted) {
-        var waiter = new Waiter(bytes, mayOvertake, granted);
+        var waiter = new Waiter(arrivals++, bytes, mayOvertake, granted);
         waiters.add(waiter);
         waiting++;
         return waiter;
@@ -72,6 +77,20 @@ public final class MemoryBudget {
         if (waiting > 0) {
             grant();
         }
+    }
+
+    /** Records bytes that were still reserved after their work had ended. Logs only once. */
+    void reportLeak(long bytes) {
+        if (bytes > 0 && leakedBytes.getAndAdd(bytes) == 0) {
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    "{0} bytes of the memory budget were not released until their connection closed; please report this bug",
+                    bytes);
+        }
+    }
+
+    long leakedBytes() {
+        return leakedBytes.get();
     }
 
     public long limitBytes() {
@@ -120,14 +139,16 @@ public final class MemoryBudget {
         if (waiters.isEmpty()) {
             return null;
         }
-        boolean takesNewest = isNewestNext && waiters.getLast().mayOvertake();
-        long bytes = (takesNewest ? waiters.getLast() : waiters.getFirst()).bytes();
+        boolean takesNewest = isNewestNext && waiters.last().mayOvertake();
+        Waiter next = takesNewest ? waiters.last() : waiters.first();
+        long bytes = next.bytes();
         if (!reserveIfUsedAtMost(Math.max(limitBytes - bytes, limitBytes / 8), bytes)) {
             return null;
         }
         isGranting = true;
         isNewestNext = !takesNewest;
-        return takesNewest ? waiters.removeLast() : waiters.removeFirst();
+        waiters.remove(next);
+        return next;
     }
 
     private boolean reserveIfUsedAtMost(long usedMax, long bytes) {

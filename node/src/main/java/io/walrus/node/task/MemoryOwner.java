@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * children. A child's lock is taken before its parent's, and neither is held while memory is
  * released, because that runs the work that waited for it.
  */
-public sealed class MemoryOwner permits Reservation {
+public sealed class MemoryOwner permits Reservation, RootOwner {
 
     private @Nullable MemoryOwner parent;
     private @Nullable MemoryOwner firstChild;
@@ -60,6 +60,19 @@ public sealed class MemoryOwner permits Reservation {
 
     /** Releases all memory of this owner and its children. Further calls do nothing. */
     public final void close() {
+        close(false);
+    }
+
+    /**
+     * Closes a connection whose requests have all released their memory, or moved it elsewhere.
+     * Anything that is left would have piled up for as long as the connection lasted, so it is
+     * reported as a leak when it is released.
+     */
+    public final void closeExpectingEmpty() {
+        close(true);
+    }
+
+    private void close(boolean expectsEmpty) {
         MemoryOwner child;
         synchronized (this) {
             if (isClosed) {
@@ -70,6 +83,9 @@ public sealed class MemoryOwner permits Reservation {
             child = firstChild;
         }
         for (; child != null; child = firstChild()) {
+            if (expectsEmpty && child instanceof Reservation left) {
+                left.budget().reportLeak(left.bytes());
+            }
             child.close();
         }
         releaseOwn();
@@ -94,28 +110,32 @@ public sealed class MemoryOwner permits Reservation {
         }
     }
 
-    private synchronized boolean link(MemoryOwner child) {
-        if (isClosed) {
-            return false;
+    boolean link(MemoryOwner child) {
+        synchronized (this) {
+            if (isClosed) {
+                return false;
+            }
+            child.next = firstChild;
+            if (firstChild != null) {
+                firstChild.previous = child;
+            }
+            firstChild = child;
+            return true;
         }
-        child.next = firstChild;
-        if (firstChild != null) {
-            firstChild.previous = child;
-        }
-        firstChild = child;
-        return true;
     }
 
-    private synchronized void unlink(MemoryOwner child) {
-        if (child.previous == null) {
-            firstChild = child.next;
-        } else {
-            child.previous.next = child.next;
+    void unlink(MemoryOwner child) {
+        synchronized (this) {
+            if (child.previous == null) {
+                firstChild = child.next;
+            } else {
+                child.previous.next = child.next;
+            }
+            if (child.next != null) {
+                child.next.previous = child.previous;
+            }
+            child.previous = null;
+            child.next = null;
         }
-        if (child.next != null) {
-            child.next.previous = child.previous;
-        }
-        child.previous = null;
-        child.next = null;
     }
 }

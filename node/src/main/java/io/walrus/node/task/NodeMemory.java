@@ -4,6 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,7 @@ public final class NodeMemory {
     }
 
     private final Map<Use, MemoryBudget> budgets = new EnumMap<>(Use.class);
-    private final MemoryOwner owner = new MemoryOwner();
+    private final RootOwner owner = new RootOwner();
     private final AtomicLong entryBytesMax;
 
     /**
@@ -78,10 +79,13 @@ public final class NodeMemory {
 
     /**
      * Owns the node's background work, and the requests that are still running when their
-     * connection ends. The node closes it once it has stopped, since that work can no longer
-     * finish.
+     * connection ends. Such work must close its own reservations.
      */
     public MemoryOwner owner() {
+        return owner;
+    }
+
+    RootOwner root() {
         return owner;
     }
 
@@ -110,10 +114,19 @@ public final class NodeMemory {
 
     /** The reserved bytes of each use that is not at zero. */
     public Map<Use, Long> usedBytes() {
-        var used = new EnumMap<Use, Long>(Use.class);
-        budgets.forEach((use, budget) -> used.put(use, budget.usedBytes()));
-        used.values().removeIf(bytes -> bytes == 0);
-        return used;
+        return nonZero(MemoryBudget::usedBytes);
+    }
+
+    /** The bytes of each use that only the end of their connection has released. */
+    Map<Use, Long> leakedBytes() {
+        return nonZero(MemoryBudget::leakedBytes);
+    }
+
+    private Map<Use, Long> nonZero(ToLongFunction<MemoryBudget> bytesOf) {
+        var found = new EnumMap<Use, Long>(Use.class);
+        budgets.forEach((use, budget) -> found.put(use, bytesOf.applyAsLong(budget)));
+        found.values().removeIf(bytes -> bytes == 0);
+        return found;
     }
 
     /** The size to expect of an entry that has not been read yet. */

@@ -9,6 +9,7 @@ import io.walrus.fuzz.Fuzzed;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -70,7 +71,9 @@ class KafkaFuzzTest {
         @Override
         public void onFrame(Frame frame) {
             var outcome = new AtomicReference<RequestRunner.Result>();
-            runner.run(frame, holdsBack -> {}, outcome::set);
+            Reservation unsent = memory.budget(NodeMemory.Use.REPLIES).newReservation();
+            runner.run(frame, unsent, holdsBack -> {}, outcome::set);
+            unsent.close();
             RequestRunner.Result result = outcome.get();
             assertThat(result).isNotNull();
             if (!result.reply().isEmpty()) {

@@ -122,18 +122,20 @@ final class ReservationTest {
     }
 
     @Test
-    void auditNamesTheNodeAndTheUseThatAreNotAtZero() {
-        var memory = new NodeMemory(16 << 20, 1 << 20);
-        try (var audit = MemoryAudit.open()) {
-            MemoryAudit.register(7, memory);
-            connection.newReservation(memory.budget(NodeMemory.Use.REPLIES)).add(3);
-            memory.owner().close();
-            List<String> findings = audit.findings();
-            connection.close();
-
-            assertThat(findings).containsExactly("node 7 has not returned {REPLIES=3}");
-            assertThat(audit.findings()).isEmpty();
+    void waitersThatLeaveFromTheMiddleKeepTheOthersInOrder() {
+        List<Integer> granted = new ArrayList<>();
+        Reservation blocker = holding(new MemoryOwner(), 100);
+        for (int i = 0; i < 6; i++) {
+            int number = i;
+            Reservation waiter =
+                    i % 2 == 0 ? budget.newReservation() : connection.newReservation(budget);
+            waiter.addLater(10, false, () -> granted.add(number));
         }
+
+        connection.close();
+        blocker.close();
+
+        assertThat(granted).containsExactly(0, 2, 4);
     }
 
     private Reservation holding(MemoryOwner owner, long bytes) {
