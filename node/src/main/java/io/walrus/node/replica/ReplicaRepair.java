@@ -267,8 +267,7 @@ final class ReplicaRepair {
     private boolean isSurplus(StoredSegment segment, ClusterMetadata view) {
         return segment.knownIn(view)
                 .filter(known -> known.state() == SegmentState.SEALED)
-                // An operator may still want to salvage these entries.
-                .filter(known -> !known.isGivenUp())
+                .filter(known -> !isWorthSalvaging(segment, known))
                 .filter(known -> !known.isAt(self.nodeId(), self.storeId()))
                 .filter(
                         known ->
@@ -279,6 +278,19 @@ final class ReplicaRepair {
                                                                 .knownIn(view)
                                                                 .orElseThrow()))
                 .isPresent();
+    }
+
+    /**
+     * Whether this copy may have acknowledged entries that the cluster has written off. Below
+     * {@link FeatureLevel#RECOVERY}, such a segment is merely sealed as empty. Unlike a seal that
+     * has asked the replicas, that one records no size.
+     */
+    private boolean isWorthSalvaging(StoredSegment segment, SegmentMetadata known) {
+        return known.isGivenUp()
+                || (known.isSealedEmpty()
+                        && known.size().isEmpty()
+                        && store.replicas().count(segment) > 0
+                        && !store.replicas().isDamaged(segment));
     }
 
     private CompletionStage<?> startCopies() {

@@ -10,22 +10,26 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Seals the segments whose nodes were all removed below {@link FeatureLevel#RECOVERY}, as empty.
  *
  * <p>Version 0.2.0 counts such a segment as empty without recording that, and has reported the
  * later offsets accordingly. An ordinary seal, which every release can apply, keeps those offsets
- * valid even if a node returns. Only the monitor's thread uses an instance.
+ * valid even if a node returns. The seal records no size, which tells a returning node to keep its
+ * copy. Only the monitor's thread uses an instance.
  */
 final class AbandonedSegments {
+    private static final System.Logger LOG = System.getLogger(AbandonedSegments.class.getName());
     private static final int SEALS_PER_ROUND_MAX = 1_000;
 
     private final MetadataService metadata;
-    private Optional<Set<Integer>> lastMembers = Optional.empty();
+    private Set<Integer> lastMembers = Set.of();
     private boolean isDone;
 
     AbandonedSegments(MetadataService metadata) {
@@ -35,32 +39,32 @@ final class AbandonedSegments {
     /** Waits one round after a removal, in which the removing node can record the loss itself. */
     void monitor() {
         ClusterMetadata view = metadata.view();
-        Set<Integer> members = view.nodes().keySet();
-        boolean hasChanged = lastMembers.filter(last -> !last.equals(members)).isPresent();
-        lastMembers = Optional.of(members);
-        if (hasChanged) {
+        Set<Integer> before = lastMembers;
+        lastMembers = view.nodes().keySet();
+        if (!before.isEmpty() && !before.equals(lastMembers)) {
             isDone = false;
         } else if (!isDone && view.featureLevel() < FeatureLevel.RECOVERY) {
             List<MetadataCommand> seals =
                     view.topics().values().stream()
-                            .flatMap(
-                                    topic ->
-                                            topic.segments().stream()
-                                                    .filter(
-                                                            segment ->
-                                                                    segment.replicas().stream()
-                                                                            .noneMatch(
-                                                                                    members
-                                                                                            ::contains))
-                                                    .flatMap(
-                                                            segment ->
-                                                                    emptySeal(view, topic, segment)
-                                                                            .stream()))
+                            .flatMap(topic -> sealsOf(view, topic))
                             .limit(SEALS_PER_ROUND_MAX)
                             .toList();
-            seals.forEach(metadata::propose);
             isDone = seals.isEmpty();
+            if (!isDone) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "Sealing {0} segments as empty, because all their nodes were removed. One of them belongs to {1}",
+                        Integer.toString(seals.size()),
+                        seals.get(0).about().orElseThrow());
+                seals.forEach(metadata::propose);
+            }
         }
+    }
+
+    private static Stream<MetadataCommand> sealsOf(ClusterMetadata view, TopicMetadata topic) {
+        return topic.segments().stream()
+                .filter(segment -> Collections.disjoint(segment.replicas(), view.nodes().keySet()))
+                .flatMap(segment -> emptySeal(view, topic, segment).stream());
     }
 
     /**

@@ -1,0 +1,54 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.Command;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the handling of a loss has to leave alone. */
+final class ScriptedLossScopeTest {
+    private static final String TOPIC = Script.TOPIC;
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.OPERATIONS, FeatureLevel.RECOVERY})
+    void returningNodesKeepTheEntriesOfASegmentThatWasSealedAsEmpty(int levelMax) {
+        Script.run(
+                time,
+                5,
+                script -> {
+                    var faults = new LossFaults(script.clients);
+                    script.cluster.consensus.limitFeatureLevel(levelMax);
+                    script.clients.insist(new Command.Replicas(TOPIC, 2));
+                    script.append(List.of("first"));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(1_000);
+                    script.append(List.of("a", "b"));
+                    List<Machine> holders = script.replicas();
+                    assertThat(holders).hasSize(2);
+                    TopicMetadata topic =
+                            script.cluster.consensus.state().topic(TOPIC).orElseThrow();
+                    var segment = StoredSegment.of(topic, topic.lastSegment().number());
+                    holders.forEach(Machine::kill);
+                    holders.forEach(faults::removeByForce);
+                    time.runFor(3_000);
+                    assertThat(script.segment(segment.number()).count()).hasValue(0);
+
+                    holders.forEach(Machine::forgetMembership);
+                    faults.rejoin(holders.get(0));
+                    time.runFor(20_000);
+
+                    for (Machine holder : holders) {
+                        assertThat(holder.running().orElseThrow().store().replicas().count(segment))
+                                .isEqualTo(2);
+                    }
+                });
+    }
+}
