@@ -30,7 +30,7 @@ final class ClusterAcceptLossCommand implements Runnable {
             arity = "0..1",
             paramLabel = "TOPIC",
             description =
-                    "A topic, or one of its partitions, as in orders@2. Its groups and the committed offsets of Kafka groups are included. Default: all topics.")
+                    "A topic, or one of its partitions, as in orders@2. Its groups are included. Default: all topics, and Kafka's committed offsets.")
     private @Nullable String topic;
 
     @Option(
@@ -48,29 +48,54 @@ final class ClusterAcceptLossCommand implements Runnable {
                 topic == null ? LossCommand.ALL : WalrusCommand.topicOrPartition(command, topic);
         WalrusCommand root = WalrusCommand.rootOf(spec);
         ServerConnection connection = root.connect(command, server);
-        JsonObject missing =
-                StateTable.parse((Reply.Json) connection.call(new LossCommand.Missing(topics)));
+        JsonObject missing = ask(connection, new LossCommand.Missing(topics));
         int count = missing.getInteger("count");
-        if (count == 0) {
+        int others =
+                topic == null
+                        ? 0
+                        : ask(connection, new LossCommand.Missing(LossCommand.ALL))
+                                        .getInteger("count")
+                                - count;
+        if (count > 0) {
+            list(root, missing);
+        } else if (others <= 0) {
             root.note(
                     "No segment is missing. To give up the segments of a dead node, run 'walrus node remove N --force'.");
-            return;
+        } else {
+            root.note("No segment of " + topic + " is missing.");
         }
+        if (others > 0) {
+            root.note(
+                    "This leaves out %s missing from other topics, other partitions or Kafka's committed offsets; see 'walrus cluster accept-loss --dry-run'."
+                            .formatted(counted(others)));
+        }
+        if (count > 0) {
+            giveUp(root, connection, new LossCommand.GiveUp(topics, count));
+        }
+    }
+
+    private static void list(WalrusCommand root, JsonObject missing) {
+        int count = missing.getInteger("count");
         List<JsonObject> segments =
                 missing.getJsonArray("segments").stream().map(JsonObject.class::cast).toList();
         segments.forEach(segment -> root.writeLine(describe(segment)));
         if (count > segments.size()) {
             root.writeLine("and " + counted(count - segments.size()) + " more");
         }
+    }
+
+    private void giveUp(
+            WalrusCommand root, ServerConnection connection, LossCommand.GiveUp request) {
         if (isDryRun) {
             root.note("This was a dry run, so nothing was given up.");
             return;
         }
-        confirm(root, count);
-        JsonObject givenUp =
-                StateTable.parse(
-                        (Reply.Json) connection.call(new LossCommand.GiveUp(topics, count)));
-        root.note("Gave up " + counted(givenUp.getInteger("count")) + ".");
+        confirm(root, request.segmentsMax());
+        root.note("Gave up " + counted(ask(connection, request).getInteger("count")) + ".");
+    }
+
+    private static JsonObject ask(ServerConnection connection, LossCommand request) {
+        return StateTable.parse((Reply.Json) connection.call(request));
     }
 
     private void confirm(WalrusCommand root, int count) {

@@ -6,8 +6,8 @@ public sealed interface LossCommand extends Command.OfBackups {
     String ALL = "*";
 
     /**
-     * Returns the topic, one of its partitions, or {@link #ALL}. The state of its groups and the
-     * committed offsets of Kafka groups are always included.
+     * Returns the topic, one of its partitions, or {@link #ALL}. The state of its groups is
+     * included. The committed offsets of Kafka groups are not, because all topics share them.
      */
     String topics();
 

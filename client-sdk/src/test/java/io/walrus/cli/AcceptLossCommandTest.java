@@ -63,6 +63,22 @@ final class AcceptLossCommandTest extends CliAtServer {
         assertThat(run.err()).startsWith("No segment is missing");
     }
 
+    @Test
+    void topicWithoutLossesPointsToThoseElsewhere() {
+        useServer(
+                request ->
+                        new Reply.Json(
+                                request.equals(new LossCommand.Missing("other"))
+                                        ? "{\"count\":0,\"segments\":[]}"
+                                        : MISSING));
+
+        CliRun run = run("cluster", "accept-loss", "other", "--yes");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err()).contains("No segment of other is missing", "leaves out 3 segments");
+        assertNothingGivenUp();
+    }
+
     private CliRun atTerminal(String typed) {
         return new CliRun()
                 .atTerminal(Path.of("never-written"))

@@ -3,11 +3,17 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.routing.Router;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.LossCommand;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +22,28 @@ final class ScriptedLossScopeTest {
     private static final String TOPIC = Script.TOPIC;
 
     private final Timeline time = new Timeline(1, Optional.empty());
+
+    @Test
+    void kafkaOffsetsAreGivenUpOnlyIfNoOtherTopicIsNamed() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    var faults = new LossFaults(script.clients);
+                    Router router = script.cluster.serving().get(0).plane().router();
+                    router.topics().create(OffsetsTopic.NAME, 1, 1, Optional.empty(), Map.of());
+                    time.runFor(2_000);
+                    int only = offsetsOf(script).lastSegment().leaderNode();
+                    faults.replaceDisks(List.of(script.cluster.machine(only)));
+                    time.runFor(3_000);
+
+                    assertThat(faults.acceptLoss(TOPIC)).isZero();
+                    assertThat(offsetsOf(script).segments()).noneMatch(SegmentMetadata::isGivenUp);
+
+                    assertThat(faults.acceptLoss(OffsetsTopic.NAME)).isPositive();
+                    assertThat(faults.acceptLoss(LossCommand.ALL)).isZero();
+                });
+    }
 
     @ParameterizedTest
     @ValueSource(ints = {FeatureLevel.OPERATIONS, FeatureLevel.RECOVERY})
@@ -50,5 +78,9 @@ final class ScriptedLossScopeTest {
                                 .isEqualTo(2);
                     }
                 });
+    }
+
+    private static TopicMetadata offsetsOf(Script script) {
+        return script.cluster.consensus.state().topic(OffsetsTopic.NAME).orElseThrow();
     }
 }

@@ -9,7 +9,6 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
@@ -149,11 +148,7 @@ public final class Losses {
                                 partition ->
                                         Stream.concat(
                                                 Stream.of(partition), groupsOf(view, partition)));
-        Stream<TopicMetadata> offsets =
-                OffsetsTopic.isOne(topics)
-                        ? Stream.empty()
-                        : view.partitionsOf(OffsetsTopic.NAME).stream();
-        return lostAmong(view, Stream.concat(withGroups, offsets)).toList();
+        return lostAmong(view, withGroups).toList();
     }
 
     private static Stream<TopicMetadata> groupsOf(ClusterMetadata view, TopicMetadata partition) {
