@@ -119,10 +119,10 @@ final class ClusterAcceptLossCommand implements Runnable {
         int number = segment.getInteger("segment");
         return switch (segment.getString("holds")) {
             case "group" ->
-                    "group %s of %s, state segment %d: the group resumes from its latest remaining state, or else from the oldest entry with default settings"
+                    "group %s of %s, state segment %d: the group resumes from its latest remaining state, or else from the oldest entry; unless another partition has its settings, it then has no delivery limit and no order by key"
                             .formatted(segment.getString("group"), name, number);
             case "kafka_offsets" ->
-                    "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, if any"
+                    "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, or else follow auto.offset.reset"
                             .formatted(partition, number);
             default -> "topic %s, segment %d: %s".formatted(name, number, consequence(segment));
         };
@@ -139,7 +139,9 @@ final class ClusterAcceptLossCommand implements Runnable {
                 remaining.isEmpty()
                         ? "all its entries are lost"
                         : "it keeps only the entries on node " + String.join(" and ", remaining);
-        return "it was not sealed, so " + end + ", and GET may repeat entries";
+        return "it was not sealed, so "
+                + end
+                + "; later entries reuse the lost offsets, and GET may repeat entries";
     }
 
     private static String counted(int segments) {

@@ -27,7 +27,9 @@ final class AcceptLossCommandTest extends CliAtServer {
                 .contains(
                         "topic t, segment 2: readers skip its 40 entries",
                         "topic t@1, segment 5: it was not sealed, so it keeps only the entries on node 3",
-                        "group mail of t");
+                        "later entries reuse the lost offsets",
+                        "group mail of t",
+                        "no delivery limit and no order by key");
         assertNothingGivenUp();
     }
 
