@@ -15,11 +15,15 @@ public enum Loss {
     TAIL,
 
     /**
-     * All entries were given up together with their node. The count is final, and groups, Kafka
-     * consumers and producers move past the segment. GET and READ still report the loss.
+     * All entries were given up by the forced removal of their node. The count is final, and
+     * groups, Kafka consumers and producers move past the segment. GET and READ still fail with
+     * GONE, because programs written for earlier releases rely on that error to notice the loss.
      */
     GIVEN_UP,
 
-    /** Like {@link #GIVEN_UP}, but GET and READ move past the segment too. */
+    /**
+     * Like {@link #GIVEN_UP}, but GET and READ move past the segment too. It is the result of
+     * {@code walrus cluster accept-loss} and {@code walrus node recover}.
+     */
     SKIPPED
 }

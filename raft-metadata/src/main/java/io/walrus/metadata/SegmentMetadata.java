@@ -273,7 +273,8 @@ public record SegmentMetadata(
 
     /**
      * Below {@link FeatureLevel#RECOVERY}, the only record of the decision is that the other
-     * replicas' nodes were removed.
+     * replicas' nodes were removed. If the level rises before such a segment is sealed, the segment
+     * becomes missing until an operator confirms the loss. No offset depends on it yet.
      */
     private boolean isTailGivenUp(ClusterMetadata view, List<Integer> holders) {
         return view.featureLevel() >= FeatureLevel.RECOVERY

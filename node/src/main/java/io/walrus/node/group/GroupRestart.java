@@ -48,15 +48,13 @@ final class GroupRestart {
             ClusterMetadata view, TopicMetadata partition, String group) {
         return !InheritedGroups.includes(view, partition, group)
                 && view.topic(new GroupTopic(partition.id(), group).name())
-                        .filter(
-                                own ->
-                                        own.segments().stream()
-                                                .noneMatch(
-                                                        segment ->
-                                                                segment.isMissing(view)
-                                                                        || GroupLoader.lacksRecords(
-                                                                                segment)))
+                        .filter(own -> isIntact(view, own))
                         .isPresent();
+    }
+
+    private static boolean isIntact(ClusterMetadata view, TopicMetadata own) {
+        return own.segments().stream()
+                .noneMatch(segment -> segment.isMissing(view) || GroupLoader.lacksRecords(segment));
     }
 
     private static Optional<JsonObject> reportIn(Reply reply, GroupOfTopic group) {
@@ -82,16 +80,9 @@ final class GroupRestart {
                 report.isPresent()
                         ? "the settings of another partition"
                         : "no delivery limit and no order by key");
+        String deadLetters = partition.topicName() + "." + group.name() + ".dead";
         GroupSettings settings =
-                report.map(GroupSettings::of)
-                        .orElseGet(
-                                () ->
-                                        new GroupSettings(
-                                                0,
-                                                partition.topicName()
-                                                        + "."
-                                                        + group.name()
-                                                        + ".dead"));
+                report.map(GroupSettings::of).orElse(new GroupSettings(0, deadLetters));
         long beginning = PackedPlace.of(partition.beginning());
         var state =
                 new GroupState(

@@ -46,6 +46,10 @@ public final class Losses {
             return new GiveUpSegment(
                     new SegmentId(topic.name(), segment.number()), topic.id(), isSkipped);
         }
+
+        Optional<MetadataCommand> emptySeal(ClusterMetadata view) {
+            return AbandonedSegments.emptySeal(view, topic, segment);
+        }
     }
 
     private final MetadataService metadata;
@@ -142,13 +146,8 @@ public final class Losses {
         if (partitions.isEmpty()) {
             throw new RefusedException(Reply.Err.unknownTopic(topics));
         }
-        Stream<TopicMetadata> withGroups =
-                partitions.stream()
-                        .flatMap(
-                                partition ->
-                                        Stream.concat(
-                                                Stream.of(partition), groupsOf(view, partition)));
-        return lostAmong(view, withGroups).toList();
+        Stream<TopicMetadata> groups = partitions.stream().flatMap(one -> groupsOf(view, one));
+        return lostAmong(view, Stream.concat(partitions.stream(), groups)).toList();
     }
 
     private static Stream<TopicMetadata> groupsOf(ClusterMetadata view, TopicMetadata partition) {
@@ -159,14 +158,9 @@ public final class Losses {
 
     /** The segments at which some reader stops. */
     private static Stream<Lost> lostAmong(ClusterMetadata view, Stream<TopicMetadata> topics) {
-        return topics.flatMap(
-                topic ->
-                        topic.segments().stream()
-                                .filter(
-                                        segment ->
-                                                segment.isLost(view)
-                                                        && segment.loss() != Loss.SKIPPED)
-                                .map(segment -> new Lost(topic, segment)));
+        return topics.flatMap(topic -> topic.segments().stream().map(one -> new Lost(topic, one)))
+                .filter(lost -> lost.segment().isLost(view))
+                .filter(lost -> lost.segment().loss() != Loss.SKIPPED);
     }
 
     private CompletionStage<Void> record(List<Lost> lost, boolean isSkipped) {
@@ -193,49 +187,43 @@ public final class Losses {
     private CompletionStage<Void> sealWithoutRecord(List<Lost> lost, Outcome.Refused tooOld) {
         ClusterMetadata view = metadata.view();
         List<MetadataCommand> seals =
-                lost.stream()
-                        .flatMap(
-                                one ->
-                                        AbandonedSegments.emptySeal(
-                                                view, one.topic(), one.segment())
-                                                .stream())
-                        .toList();
-        return proposeAll(seals)
-                .thenRun(
-                        () -> {
-                            if (seals.size() < lost.size()) {
-                                throw new RefusedException(
-                                        ErrorCode.UNSUPPORTED,
-                                        "%d of %d missing segments cannot be given up until every member supports feature level %d, but the cluster has %s. Then run 'walrus cluster accept-loss'"
-                                                .formatted(
-                                                        lost.size() - seals.size(),
-                                                        lost.size(),
-                                                        FeatureLevel.RECOVERY,
-                                                        tooOld.found()));
-                            }
-                        });
+                lost.stream().flatMap(one -> one.emptySeal(view).stream()).toList();
+        CompletionStage<Void> sealed = proposeAll(seals);
+        if (seals.size() == lost.size()) {
+            return sealed;
+        }
+        var refusal =
+                new RefusedException(
+                        ErrorCode.UNSUPPORTED,
+                        "%d of %d missing segments cannot be given up until every member supports feature level %d, but the cluster has %s. Finish the upgrade, then run 'walrus cluster accept-loss'"
+                                .formatted(
+                                        lost.size() - seals.size(),
+                                        lost.size(),
+                                        FeatureLevel.RECOVERY,
+                                        tooOld.found()));
+        return sealed.thenCompose(done -> CompletableFuture.failedStage(refusal));
     }
 
+    /** Proposes one batch after the other, which limits the number of proposals in flight. */
     private CompletionStage<Void> proposeAll(List<MetadataCommand> commands) {
         CompletionStage<Void> all = DONE;
         for (int from = 0; from < commands.size(); from += PROPOSALS_MAX) {
-            List<MetadataCommand> some =
+            List<MetadataCommand> batch =
                     commands.subList(from, Math.min(commands.size(), from + PROPOSALS_MAX));
-            all =
-                    all.thenCompose(
-                            before ->
-                                    CompletableFuture.allOf(
-                                            some.stream()
-                                                    .map(
-                                                            command ->
-                                                                    metadata.propose(command)
-                                                                            .thenAccept(
-                                                                                    Losses
-                                                                                            ::requireApplied)
-                                                                            .toCompletableFuture())
-                                                    .toArray(CompletableFuture<?>[]::new)));
+            all = all.thenCompose(before -> proposeTogether(batch));
         }
         return all;
+    }
+
+    private CompletionStage<Void> proposeTogether(List<MetadataCommand> batch) {
+        return CompletableFuture.allOf(
+                batch.stream()
+                        .map(
+                                command ->
+                                        metadata.propose(command)
+                                                .thenAccept(Losses::requireApplied))
+                        .map(CompletionStage::toCompletableFuture)
+                        .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Nothing is left to give up of a topic that was deleted in the meantime. */
