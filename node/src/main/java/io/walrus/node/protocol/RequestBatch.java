@@ -131,9 +131,13 @@ final class RequestBatch {
         heldBytes = reserved.bytes();
     }
 
-    /** Keeps its memory beyond the end of its connection. */
+    /**
+     * Keeps its memory beyond the end of its connection. Its entries may have been charged to a
+     * later batch of the same read, which is dropped now.
+     */
     void moveMemoryTo(MemoryOwner owner) {
         if (reservation != null) {
+            reservation.resize(Math.max(heldBytes, memoryFor(bytes)));
             reservation.moveTo(owner);
         }
     }
