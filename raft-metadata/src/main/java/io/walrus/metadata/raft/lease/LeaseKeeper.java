@@ -25,6 +25,7 @@ public final class LeaseKeeper {
     private volatile PortMessages.GroupStatus standing = PortMessages.GroupStatus.UNKNOWN;
     private final Standstill standstill = new Standstill();
     private long requiredVersion;
+    private boolean wasAnswered;
     private boolean isStuck;
     private boolean stopped;
 
@@ -48,6 +49,7 @@ public final class LeaseKeeper {
     /** The leader's answer to the heartbeat that was sent at that time. */
     void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
         standing = reply.standing();
+        wasAnswered = true;
         if (reply.granted()) {
             requiredVersion = reply.requiredVersion();
             long granted = terms.holderDeadlineNanos(sentNanos);
@@ -61,6 +63,11 @@ public final class LeaseKeeper {
      * per heartbeat period.
      */
     boolean wantsLease() {
+        if (!wasAnswered) {
+            // During an election or a partition, the view cannot advance even on a good disk.
+            return !isStuck;
+        }
+        wasAnswered = false;
         boolean wasStuck = isStuck;
         isStuck = standstill.tick(published.view().version(), requiredVersion);
         if (isStuck && !wasStuck) {

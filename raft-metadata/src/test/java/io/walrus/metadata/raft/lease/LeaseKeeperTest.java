@@ -49,21 +49,31 @@ final class LeaseKeeperTest {
 
     @Test
     void asksForNoLeaseWhileItsViewIsStuckBehindTheLeader() {
-        lease.answered(nowNanos, reply(true, 2));
         for (int tick = 0; tick < Standstill.TICKS; tick++) {
+            lease.answered(nowNanos, reply(true, 2));
             assertThat(lease.wantsLease()).isTrue();
         }
+        lease.answered(nowNanos, reply(true, 2));
         assertThat(lease.wantsLease()).isFalse();
+        lease.answered(nowNanos, reply(false, 2));
 
         published.publish(ClusterMetadata.EMPTY.apply(new Barrier()).next());
         assertThat(lease.wantsLease()).as("it is still behind, but advances").isTrue();
     }
 
+    @Test
+    void longElectionIsNotTakenForAStuckView() {
+        lease.answered(nowNanos, reply(true, 1));
+        for (int tick = 0; tick < 2 * Standstill.TICKS; tick++) {
+            assertThat(lease.wantsLease()).isTrue();
+        }
+    }
+
     /** If no member can write its log, the leases keep the consumers working. */
     @Test
     void keepsAskingWhileNothingIsCommitted() {
-        lease.answered(nowNanos, reply(true, 0));
         for (int tick = 0; tick < 2 * Standstill.TICKS; tick++) {
+            lease.answered(nowNanos, reply(true, 0));
             assertThat(lease.wantsLease()).isTrue();
         }
     }
