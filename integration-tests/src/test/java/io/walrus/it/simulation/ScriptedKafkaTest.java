@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
@@ -11,6 +12,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Kafka clients of a simulated cluster, in chosen faults. */
 final class ScriptedKafkaTest {
@@ -56,6 +59,27 @@ final class ScriptedKafkaTest {
                         coordinator.start();
                         new Convergence(script.cluster).await();
                     }
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource(WriteFault.class)
+    void coordinatorThatCannotWriteHandsOverItsCommits(WriteFault fault) {
+        run(
+                (script, partition) -> {
+                    KafkaCommits commits = partition.newReader().commits;
+                    insist(script, () -> commits.commit(1));
+                    Machine sick = script.cluster.machine(commits.coordinatorId().orElseThrow());
+
+                    DiskFaults.inject(sick, fault, 0);
+                    script.clients.await(commits.commit(2));
+                    time.runFor(DiskFaults.HANDOVER_MILLIS_MAX);
+
+                    insist(script, commits::verify);
+                    insist(script, () -> commits.commit(3));
+                    assertThat(commits.coordinatorId().orElseThrow()).isNotEqualTo(sick.id);
+                    insist(script, commits::verify);
+                    DiskFaults.repair(sick);
                 });
     }
 
