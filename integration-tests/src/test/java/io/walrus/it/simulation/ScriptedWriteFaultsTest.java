@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -109,6 +111,24 @@ final class ScriptedWriteFaultsTest {
                 });
     }
 
+    @Test
+    void nodeWhoseDiskHangsReadsFromOtherReplicas() {
+        run(
+                3,
+                script -> {
+                    Machine sick = script.replicas().get(1);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    inject(script, sick, WriteFault.DISK_HANGS);
+                    time.runFor(HANDOVER_MILLIS);
+
+                    assertThat(send(script, sick, new Command.Read(TOPIC, 1, 0, 1 << 16)))
+                            .isInstanceOfSatisfying(
+                                    Reply.Batch.class,
+                                    batch -> assertThat(batch.entries()).hasSize(2));
+                    DiskFaults.repair(sick);
+                });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void nodeWhoseRaftLogIsStuckLosesItsTopics(boolean leadsMetadata) {
@@ -133,6 +153,35 @@ final class ScriptedWriteFaultsTest {
                     DiskFaults.repair(sick);
                     new Convergence(script.cluster).await();
                     assertThat(script.read(sick)).startsWith("first", "second").endsWith("last");
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, true", "3, false"})
+    void idleTopicMovesWhileItsCursorWaitsForAHungDisk(int replicas, boolean isUnused) {
+        run(
+                3,
+                script -> {
+                    script.cluster.consensus.useFeatureLevel(FeatureLevel.BATCHES);
+                    time.runFor(200);
+                    script.clients.insist(new Command.Replicas(TOPIC, replicas));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(1_000);
+                    assertThat(topic(script, TOPIC).lastSegment().isUnused()).isEqualTo(isUnused);
+                    Machine sick = script.replicas().get(0);
+                    List<Reply> replies = new ArrayList<>();
+
+                    nodeOf(sick).setDiskHangs(true);
+                    nodeOf(sick).serve(new Command.Get(TOPIC), false, replies::add);
+                    nodeOf(sick).store().disk().check();
+                    time.runFor(HANDOVER_MILLIS);
+
+                    assertThat(DiskFaults.ledBy(script.cluster, sick)).isEmpty();
+                    assertThat(send(script, script.replicas().get(0), new Command.Get(TOPIC)))
+                            .isEqualTo(entry("first"));
+                    DiskFaults.repair(sick);
+                    new Convergence(script.cluster).await();
+                    assertThat(replies).hasSize(1).doesNotContain(entry("first"));
                 });
     }
 

@@ -19,6 +19,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.WriteFault;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -165,6 +166,12 @@ public final class SegmentReader {
         if (isOpen && known.isReplicated() && !self.opened(known)) {
             // After a restart the log may end with entries that the recovery will discard.
             return CompletableFuture.failedStage(notLeading(held));
+        }
+        if (store.writeFault().equals(Optional.of(WriteFault.DISK_HANGS))
+                && known.state() == SegmentState.SEALED
+                && known.holders(metadata.view()).size() > 1) {
+            // The read might never end, whereas a refusal sends the caller to another replica.
+            return CompletableFuture.failedStage(new RefusedException(notNow(held.id())));
         }
         return SegmentHolders.retryOnDamage(known, read.get())
                 .thenApply(

@@ -131,28 +131,38 @@ public final class Rollover {
      * and its topic continues on the next leader in the meantime.
      */
     CompletionStage<Void> leave(SegmentId id, OptionalInt successor) {
-        Optional<StoredSegment> found = StoredSegment.find(metadata.view(), id);
-        Optional<SegmentMetadata> ours = found.flatMap(this::toSeal);
-        if (ours.isEmpty()) {
+        Optional<Leadership> led = StoredSegment.find(metadata.view(), id).flatMap(this::current);
+        if (led.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        StoredSegment segment = found.get();
         successor.ifPresent(node -> successors.put(id, node));
-        boolean cannotSeal =
-                store.writeFault().filter(WriteFault::stopsLog).isPresent()
-                        && !isUntouched(segment, ours.get());
+        boolean isLogStopped = store.writeFault().filter(WriteFault::stopsLog).isPresent();
         CompletionStage<Void> left =
-                cannotSeal
-                        ? giveUp(segment, Set.of())
-                        : start(segment)
-                                .exceptionallyCompose(
-                                        failure ->
-                                                isOfStorage(failure)
-                                                                && store.writeFault().isPresent()
-                                                        ? giveUp(segment, Set.of())
-                                                        : CompletableFuture.failedStage(failure));
+                isLogStopped ? leaveWithoutLog(led.get()) : rollOrGiveUp(led.get());
         return left.whenComplete(
                 (done, failure) -> successor.ifPresent(node -> successors.remove(id)));
+    }
+
+    /**
+     * Waits neither for the cursor nor for a rollover in progress, since both may be waiting for
+     * the disk.
+     */
+    private CompletionStage<Void> leaveWithoutLog(Leadership led) {
+        store.retire(led.segment(), led.epoch());
+        Optional<SegmentMetadata> empty =
+                toSeal(led).filter(ours -> !ours.isUnused() && isUntouched(led.segment(), ours));
+        Stalls.Work work = track(led);
+        return retryOnFailure(
+                led, work, empty.isPresent() ? sealEmpty(led, empty.get()) : giveUp(led, Set.of()));
+    }
+
+    private CompletionStage<Void> rollOrGiveUp(Leadership led) {
+        return start(led)
+                .exceptionallyCompose(
+                        failure ->
+                                isOfStorage(failure) && store.writeFault().isPresent()
+                                        ? giveUp(led.segment(), Set.of())
+                                        : CompletableFuture.failedStage(failure));
     }
 
     /** Whether too few replicas of a segment are live, although a new one could have enough. */
@@ -370,13 +380,17 @@ public final class Rollover {
         }
         Leadership led = current.get();
         Stalls.Work work = track(led);
-        return giveUp(led, avoided)
-                .whenComplete(
-                        (done, failure) -> {
-                            if (failure != null) {
-                                retryLater(led, work, failure);
-                            }
-                        });
+        return retryOnFailure(led, work, giveUp(led, avoided));
+    }
+
+    private CompletionStage<Void> retryOnFailure(
+            Leadership led, Stalls.Work work, CompletionStage<Void> ending) {
+        return ending.whenComplete(
+                (done, failure) -> {
+                    if (failure != null) {
+                        retryLater(led, work, failure);
+                    }
+                });
     }
 
     private CompletionStage<Void> giveUp(Leadership led, Set<Integer> avoided) {
