@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * nothing out: so a place counts in its own term only, and the next term may begin before it.
  *
  * <p>The first move creates the log. If the log is damaged, the last readable place counts until a
- * move or a {@link #repair} has started a new log.
+ * move or a {@link #repair} has started a new log. A marker stream records the damage between the
+ * deletion of the old log and the sync of the new one.
  *
  * <p>The lock orders the writes, and may be held while the disk works. Reading the place and
  * completing a write do not take it.
@@ -61,15 +62,13 @@ final class CursorLog {
     private final Wal wal;
 
     private final String stream;
+    private final String marker;
     private final SerialTask truncation;
     private volatile long firstNeeded;
 
     private final ReentrantLock lock = new ReentrantLock();
 
     /** A damaged stream takes no more entries, so the next write replaces it. */
-    private volatile boolean isBroken;
-
-    /** Unlike {@link #isBroken}, this stays set until a new place is stored. */
     private volatile boolean isDamaged;
 
     private final AtomicReference<Mark> stored;
@@ -79,12 +78,13 @@ final class CursorLog {
 
     private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
-    private CursorLog(Wal wal, Executor workers, String stream, Mark stored, boolean isDamaged) {
+    private CursorLog(
+            Wal wal, Executor workers, StoredTopic topic, Mark stored, boolean isDamaged) {
         this.isDamaged = isDamaged;
-        this.isBroken = isDamaged;
         this.wal = wal;
         this.truncation = new SerialTask(() -> CompletableFuture.runAsync(this::truncate, workers));
-        this.stream = stream;
+        this.stream = SegmentStreams.cursorStreamOf(topic);
+        this.marker = SegmentStreams.cursorMarkerOf(topic);
         this.stored = new AtomicReference<>(stored);
         this.written = stored;
     }
@@ -95,7 +95,9 @@ final class CursorLog {
     static CursorLog open(Wal wal, Executor workers, StoredTopic topic) {
         String stream = SegmentStreams.cursorStreamOf(topic);
         boolean isDamaged =
-                wal.recovery().damages().stream().anyMatch(damage -> damage.topic().equals(stream));
+                wal.exists(SegmentStreams.cursorMarkerOf(topic))
+                        || wal.recovery().damages().stream()
+                                .anyMatch(damage -> damage.topic().equals(stream));
         Optional<Mark> last = Optional.empty();
         for (long at = wal.exists(stream) ? wal.endOffset(stream) - 1 : -1;
                 last.isEmpty() && at >= 0 && at >= wal.startOffset(stream);
@@ -112,7 +114,7 @@ final class CursorLog {
                     topic,
                     stored.place());
         }
-        return new CursorLog(wal, workers, stream, stored, isDamaged);
+        return new CursorLog(wal, workers, topic, stored, isDamaged);
     }
 
     /** Empty if the entry is damaged. */
@@ -219,7 +221,7 @@ final class CursorLog {
         try {
             forgetFailedWrite();
             var mark = new Mark(term, next);
-            return isBroken || !written.isBefore(mark) || !wal.exists(stream)
+            return isDamaged || !written.isBefore(mark) || !wal.exists(stream)
                     ? null
                     : wal.tryAppendBatchAsync(stream, List.of(bytesOf(mark)), Instant.EPOCH)
                             .map(appended -> track(mark, appended))
@@ -252,11 +254,20 @@ final class CursorLog {
     }
 
     private CompletionStage<Void> append(Mark mark) {
-        if (isBroken && wal.exists(stream)) {
+        return track(mark, isDamaged ? replace(mark) : wal.appendAsync(stream, bytesOf(mark)));
+    }
+
+    /** Without the marker, a crash could leave what looks like a cursor that has never moved. */
+    private CompletionStage<Long> replace(Mark first) {
+        wal.create(marker);
+        wal.sync();
+        if (wal.exists(stream)) {
             wal.delete(stream);
         }
-        isBroken = false;
-        return track(mark, wal.appendAsync(stream, bytesOf(mark)));
+        long offset = wal.append(stream, bytesOf(first));
+        wal.sync();
+        wal.delete(marker);
+        return CompletableFuture.completedStage(offset);
     }
 
     private CompletionStage<Void> track(Mark mark, CompletionStage<Long> appended) {

@@ -58,8 +58,8 @@ public final class CursorLogs {
         return CompletableFuture.supplyAsync(
                 () ->
                         wal.topics().stream()
-                                .filter(stream -> stream.startsWith(SegmentStreams.CURSOR_PREFIX))
-                                .flatMap(stream -> SegmentStreams.topicOf(stream).stream())
+                                .flatMap(stream -> SegmentStreams.cursorOf(stream).stream())
+                                .distinct()
                                 .toList(),
                 workers);
     }
@@ -101,6 +101,7 @@ public final class CursorLogs {
         }
         try {
             return wal.exists(SegmentStreams.cursorStreamOf(topic))
+                            || wal.exists(SegmentStreams.cursorMarkerOf(topic))
                     ? CompletableFuture.supplyAsync(() -> position.apply(of(topic)), workers)
                     : CompletableFuture.completedFuture(CursorPosition.START);
         } catch (RuntimeException closed) {

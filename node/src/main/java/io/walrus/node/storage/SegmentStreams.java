@@ -25,6 +25,11 @@ final class SegmentStreams {
 
     private static final String MARKER_PREFIX = "r.";
 
+    /**
+     * The marker of a cursor log names a segment that never exists, so version 0.2.0 ignores it.
+     */
+    private static final int CURSOR_MARKER_SEGMENT = Integer.MAX_VALUE;
+
     private SegmentStreams() {}
 
     static String streamOf(StoredSegment segment) {
@@ -40,8 +45,17 @@ final class SegmentStreams {
         return MARKER_PREFIX + streamOf(segment).substring(2);
     }
 
+    /** The name of the empty stream that exists while a damaged cursor log is being replaced. */
+    static String cursorMarkerOf(StoredTopic topic) {
+        return markerOf(topic.segment(CURSOR_MARKER_SEGMENT));
+    }
+
     /** The segment whose marker that stream is. */
     static Optional<StoredSegment> replacedBy(String stream) {
+        return markedBy(stream).filter(segment -> segment.number() != CURSOR_MARKER_SEGMENT);
+    }
+
+    private static Optional<StoredSegment> markedBy(String stream) {
         return stream.startsWith(MARKER_PREFIX)
                 ? segmentOf("e." + stream.substring(2))
                 : Optional.empty();
@@ -57,9 +71,16 @@ final class SegmentStreams {
 
     /** The topic that a stream belongs to, segment or cursor. */
     static Optional<StoredTopic> topicOf(String stream) {
+        return cursorOf(stream).or(() -> segmentOf(stream).map(StoredSegment::topic));
+    }
+
+    /** The topic of a cursor log, or of its marker. */
+    static Optional<StoredTopic> cursorOf(String stream) {
         return stream.startsWith(CURSOR_PREFIX)
                 ? topicIn(stream.substring(2))
-                : segmentOf(stream).map(StoredSegment::topic);
+                : markedBy(stream)
+                        .filter(segment -> segment.number() == CURSOR_MARKER_SEGMENT)
+                        .map(StoredSegment::topic);
     }
 
     private static String nameAndId(StoredTopic topic) {

@@ -5,10 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -84,6 +92,74 @@ class CursorLogTest {
         assertThat(new CursorLogs(wal, work::add).read(TOPIC, CursorLog::place))
                 .isCompletedWithValue(CursorPosition.START);
         assertThat(wal.topics()).isEmpty();
+    }
+
+    @Test
+    void crashDuringARepairDoesNotHideTheDamage(@TempDir Path crashed) throws IOException {
+        var place = new CursorPosition(1, 0x0102030405060708L);
+        cursor.move(place).toCompletableFuture().join();
+        wal.close();
+        damage("\1\2\3\4\5\6\7\10");
+        var crashAfterDeletion =
+                new WalObserver() {
+                    @Override
+                    public void deleted(String stream) {
+                        if (stream.equals(STREAM)) {
+                            copyTo(crashed);
+                        }
+                    }
+                };
+        wal = Wal.open(WalOptions.in(dir).observer(crashAfterDeletion));
+        CursorLog.open(wal, work::add, TOPIC).repair(1, place).toCompletableFuture().join();
+        wal.close();
+
+        wal = Wal.open(WalOptions.in(crashed));
+        assertThat(wal.exists(STREAM)).isFalse();
+        var logs = new CursorLogs(wal, Runnable::run);
+        logs.stored().toCompletableFuture().join().forEach(logs::check);
+        assertThat(logs.damaged()).containsExactly(TOPIC);
+        assertThat(new DamageRecord(wal).segments()).isEmpty();
+
+        logs.repair(TOPIC, 1, place).toCompletableFuture().join();
+        assertThat(wal.topics()).containsExactly(STREAM);
+        cursor = CursorLog.open(wal, work::add, TOPIC);
+        assertThat(cursor.isDamaged()).isFalse();
+        assertThat(cursor.place()).isEqualTo(place);
+    }
+
+    @Test
+    void markerOfAnInterruptedRepairIsDeletedWithItsTopic() {
+        wal.create(SegmentStreams.cursorMarkerOf(TOPIC));
+        HeldStreams.delete(wal, Set.of(TOPIC));
+        assertThat(wal.topics()).isEmpty();
+    }
+
+    private void damage(String stored) throws IOException {
+        try (Stream<Path> files = Files.walk(dir.resolve("streams"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
+                Files.writeString(
+                        file,
+                        bytes.replace(stored, "?".repeat(stored.length())),
+                        StandardCharsets.ISO_8859_1);
+            }
+        }
+    }
+
+    private void copyTo(Path target) {
+        try (Stream<Path> files = Files.walk(dir)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Path copy = target.resolve(dir.relativize(file));
+                Files.createDirectories(copy.getParent());
+                try {
+                    Files.copy(file, copy);
+                } catch (NoSuchFileException removedInTheBackground) {
+                    // A crash would not have preserved it either.
+                }
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     private void move(int times) {
