@@ -163,6 +163,32 @@ final class ScriptedLossTest {
     }
 
     @Test
+    void readReportsAnUnsealedSegmentOfARemovedNodeWhileAGroupContinues() {
+        run(
+                (script, faults) -> {
+                    Machine only = aloneInSegmentTwo(script, "a", "b");
+                    createGroupAwayFrom(script, only);
+                    faults.removeByForce(only);
+                    script.append(List.of("later"));
+
+                    for (Command read :
+                            List.of(
+                                    new Command.Read(TOPIC, 1, 1, 1_000),
+                                    new Command.Read(TOPIC, 2, 1, 1_000),
+                                    new RecordCommand.Read(TOPIC, 2, 0, 1_000),
+                                    new Command.Wait(TOPIC, 2, 0, 0))) {
+                        assertThat(refusal(script, read).code()).isEqualTo(ErrorCode.GONE);
+                    }
+                    assertThat(takeAll(script)).containsExactly("first", "later");
+
+                    faults.acceptLoss(TOPIC);
+
+                    assertThat(script.read(script.cluster.machine(only.id % 3 + 1)))
+                            .containsExactly("first", "later");
+                });
+    }
+
+    @Test
     void skipAfterAForcedRemovalRepeatsNoEntry() {
         run(
                 (script, faults) -> {

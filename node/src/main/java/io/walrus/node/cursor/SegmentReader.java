@@ -105,7 +105,8 @@ public final class SegmentReader {
             return CompletableFuture.failedFuture(new RefusedException(notNow(segment)));
         }
         Optional<SegmentMetadata> known = held.knownIn(view);
-        if (known.isEmpty() || known.get().isSealedEmpty()) {
+        if (known.isEmpty()
+                || (known.get().isSealedEmpty() && !TopicEntries.isGivenUpUnsealed(known.get()))) {
             return CompletableFuture.completedFuture(List.of());
         }
         if (known.get().isLost(view)) {

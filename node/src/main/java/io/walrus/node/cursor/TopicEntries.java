@@ -159,10 +159,10 @@ public final class TopicEntries implements SharedCursor.Source {
         return view.get().map(known -> known.missedBetween(from, next)).orElse(0L);
     }
 
-    /** Reads independently of the cursor, on any node. */
+    /** Reads independently of the cursor, on any node. Fails with GONE at a lost segment. */
     public CompletionStage<SharedCursor.ReadResult> readAt(
             CursorPosition place, int entriesMax, int bytesMax) {
-        CursorPosition from = skipSealedEnds(place);
+        CursorPosition from = view.get().map(known -> startOfRead(known, place)).orElse(place);
         return reader.read(
                         new SegmentId(topic, from.segment()), from.offset(), entriesMax, bytesMax)
                 .thenApply(entries -> new SharedCursor.ReadResult(from, entries));
@@ -172,8 +172,7 @@ public final class TopicEntries implements SharedCursor.Source {
     static Optional<SegmentMetadata> firstUncounted(TopicMetadata known) {
         int from = known.cursor().segment();
         for (SegmentMetadata segment : known.segments()) {
-            boolean isGivenUpUnsealed = segment.loss() == Loss.GIVEN_UP && segment.isSealedEmpty();
-            if ((segment.state() == SegmentState.SEALING || isGivenUpUnsealed)
+            if ((segment.state() == SegmentState.SEALING || isGivenUpUnsealed(segment))
                     && segment.number() >= from) {
                 return Optional.of(segment);
             }
@@ -181,8 +180,21 @@ public final class TopicEntries implements SharedCursor.Source {
         return Optional.empty();
     }
 
-    private CursorPosition skipSealedEnds(CursorPosition place) {
-        return view.get().map(known -> skipSealedEnds(known, place)).orElse(place);
+    /** Such a segment counts as empty, but it had entries whose loss GET and READ must report. */
+    static boolean isGivenUpUnsealed(SegmentMetadata segment) {
+        return segment.loss() == Loss.GIVEN_UP && segment.isSealedEmpty();
+    }
+
+    /** Like {@link #skipSealedEnds}, but stops at a segment that was given up before its seal. */
+    private static CursorPosition startOfRead(TopicMetadata known, CursorPosition place) {
+        CursorPosition next = skipSealedEnds(known, place);
+        int first = Math.max(place.segment(), known.beginning().segment());
+        for (int number = first; number < next.segment(); number++) {
+            if (known.segment(number).filter(TopicEntries::isGivenUpUnsealed).isPresent()) {
+                return new CursorPosition(number, 0);
+            }
+        }
+        return next;
     }
 
     /**

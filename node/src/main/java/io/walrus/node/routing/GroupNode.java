@@ -95,7 +95,7 @@ final class GroupNode implements Groups.Node {
      */
     private EntrySource source(StoredTopic topic, TopicEntries entries) {
         return (from, entriesMax, bytesMax) ->
-                entries.readAt(from, entriesMax, bytesMax)
+                entries.readAt(skipSealedEnds(topic, from), entriesMax, bytesMax)
                         .exceptionallyCompose(
                                 failure ->
                                         CompletableFuture.failedStage(
@@ -103,6 +103,13 @@ final class GroupNode implements Groups.Node {
                                                                 || isGivenUp(topic, from)
                                                         ? failure
                                                         : notNow(failure)));
+    }
+
+    /** Unlike READ, a group passes a segment that was given up as empty. */
+    private CursorPosition skipSealedEnds(StoredTopic topic, CursorPosition from) {
+        return topic.knownIn(metadata.view())
+                .map(known -> TopicEntries.skipSealedEnds(known, from))
+                .orElse(from);
     }
 
     private boolean isGivenUp(StoredTopic topic, CursorPosition from) {
