@@ -6,9 +6,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicEntries;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,13 +28,7 @@ final class GroupReporter {
 
     CompletionStage<GroupReport> report(GroupCoordinator coordinator) {
         GroupOfTopic group = coordinator.group();
-        TopicMetadata topic =
-                group.topic()
-                        .knownIn(view)
-                        .orElseThrow(
-                                () ->
-                                        new RefusedException(
-                                                Reply.Err.unknownTopic(group.topic().name())));
+        TopicMetadata topic = group.topicIn(view);
         GroupCounts counts = coordinator.counts();
         GroupSettings settings = coordinator.store().with(GroupState::settings);
         CursorPosition next = PackedPlace.position(coordinator.store().with(GroupState::next));

@@ -24,13 +24,7 @@ final class GroupRestart {
 
     static CompletionStage<GroupState> stateOf(
             ClusterMetadata view, GroupOfTopic group, Groups.Node node) {
-        TopicMetadata partition =
-                group.topic()
-                        .knownIn(view)
-                        .orElseThrow(
-                                () ->
-                                        new RefusedException(
-                                                Reply.Err.unknownTopic(group.topic().name())));
+        TopicMetadata partition = group.topicIn(view);
         Optional<TopicMetadata> other =
                 view.partitionsOf(partition.topicName()).stream()
                         .filter(one -> hasOwnState(view, one, group.name()))
