@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Holds back the appends of one topic that need a topic offset, while an earlier segment is
- * sealing. They wait for a recovery, but only briefly, because all later appends wait behind them.
- * The lock of the topic's queue guards the fields.
+ * sealing. They wait for a recovery, but only briefly, because they hold up all later appends. The
+ * lock of the topic's queue guards the fields.
  */
 final class OffsetsGate {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);

@@ -17,7 +17,7 @@ public final class PortMessages {
     public record Heartbeat(
             int nodeId, String storeId, long boot, long version, long lastLogIndex) {
 
-        /** In place of the boot: no lease is wanted. Every release answers it with a refusal. */
+        /** Replaces the boot if the sender does not ask for a lease. Every release refuses it. */
         public static final long NO_LEASE = -1;
     }
 
