@@ -1,6 +1,7 @@
 package io.walrus.node.kafka;
 
 import java.nio.ByteBuffer;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
@@ -10,11 +11,28 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
  */
 final class BoundedReader extends ByteBufferAccessor {
 
+    /** The request has more fields than there is memory for at the moment. */
+    static final class ShortOfMemory extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        ShortOfMemory() {
+            super(null, null, false, false);
+        }
+    }
+
+    /** Memory is reserved after each run of this many fields, so most requests never ask. */
+    private static final int STEP_FIELDS = 64;
+
     private final int fieldsMax;
+    private final IntPredicate tryReserve;
     private int fields;
 
-    BoundedReader(ByteBuffer bytes, int fieldsMax) {
+    /**
+     * @param tryReserve returns whether there is memory for a total number of fields
+     */
+    BoundedReader(ByteBuffer bytes, int fieldsMax, IntPredicate tryReserve) {
         super(bytes);
+        this.tryReserve = tryReserve;
         this.fieldsMax = fieldsMax;
     }
 
@@ -60,15 +78,21 @@ final class BoundedReader extends ByteBufferAccessor {
         return super.readUnsignedVarint();
     }
 
+    /** An empty array was counted with its length, so there are never more fields than bytes. */
     @Override
     public byte[] readArray(int size) {
-        count();
+        if (size > 0) {
+            count();
+        }
         return super.readArray(size);
     }
 
     private void count() {
         if (++fields > fieldsMax) {
             throw new InvalidRequestException("it has more than " + fieldsMax + " fields");
+        }
+        if (fields % STEP_FIELDS == 0 && !tryReserve.test(fields)) {
+            throw new ShortOfMemory();
         }
     }
 }

@@ -101,7 +101,9 @@ final class KafkaConnection implements FrameReader.Owner {
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
-        this.runner = new RequestRunner(shared.apis(), limits, authentication, client, eventLoop);
+        this.runner =
+                new RequestRunner(
+                        shared.apis(), limits, replies.budget(), authentication, client, eventLoop);
         this.openedNanos = shared.clock().nanoTime();
         this.activeNanos = openedNanos;
         this.partialSinceNanos = openedNanos;
@@ -194,7 +196,7 @@ final class KafkaConnection implements FrameReader.Owner {
         return started.isEmpty() && unsentBytes <= UNSENT_BYTES_MAX && hasReplyMemory();
     }
 
-    /** Most replies cannot reserve memory in advance, so they wait while the budget is exceeded. */
+    /** Small replies are charged without waiting, so none is begun while the budget is exceeded. */
     private boolean hasReplyMemory() {
         if (replies.budget().freeBytes() >= 0) {
             return true;

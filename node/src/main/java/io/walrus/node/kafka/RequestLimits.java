@@ -41,12 +41,15 @@ record RequestLimits(int produceBytesMax, int fieldsMax) {
 
     /** Every partition of a Produce request has a batch, so it has few fields for its length. */
     int fieldsMax(int apiKey, int length) {
-        return Math.min(fieldsMax, isProduce(apiKey) ? 1_024 + length / 8 : 2 * length);
+        return Math.min(fieldsMax, isProduce(apiKey) ? 1_024 + length / 8 : length);
     }
 
-    /** The memory to reserve before a request is read. */
+    /**
+     * The memory to reserve before a request is read. It covers any request but a Produce with many
+     * small batches, since the worst case of a Produce is five times its usual size.
+     */
     long memoryBeforeParsing(int apiKey, int length) {
-        return memoryOf(length, isProduce(apiKey) ? 0 : Math.min(fieldsMax, length));
+        return memoryOf(length, Math.min(fieldsMax, isProduce(apiKey) ? length / 256 : length));
     }
 
     static long memoryOf(int length, int fields) {

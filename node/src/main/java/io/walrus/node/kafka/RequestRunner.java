@@ -3,6 +3,8 @@ package io.walrus.node.kafka;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.ReplyMemory;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import java.net.InetSocketAddress;
@@ -73,6 +75,7 @@ final class RequestRunner {
 
     private final ApiTable apis;
     private final RequestLimits limits;
+    private final MemoryBudget replyBudget;
     private final Authentication authentication;
     private final Client client;
     private final Executor eventLoop;
@@ -83,11 +86,13 @@ final class RequestRunner {
     RequestRunner(
             ApiTable apis,
             RequestLimits limits,
+            MemoryBudget replyBudget,
             Authentication authentication,
             Client client,
             Executor eventLoop) {
         this.apis = apis;
         this.limits = limits;
+        this.replyBudget = replyBudget;
         this.authentication = authentication;
         this.client = client;
         this.eventLoop = eventLoop;
@@ -110,11 +115,17 @@ final class RequestRunner {
      */
     void run(Frame frame, Reservation replies, Consumer<Boolean> holdsBack, Consumer<Result> done) {
         Supplier<CompletionStage<Result>> request =
-                () -> start(frame, holdsBack).thenApply(result -> result.chargedTo(replies));
+                () ->
+                        start(frame, frame.memory(), holdsBack)
+                                .thenApply(result -> result.chargedTo(replies));
         var unused = frame.memory().closeAfter(request).thenAccept(done);
     }
 
-    private CompletionStage<Result> start(Frame frame, Consumer<Boolean> holdsBack) {
+    /**
+     * @param parsed is charged for the frame and for the objects that it is parsed into
+     */
+    private CompletionStage<Result> start(
+            Frame frame, Reservation parsed, Consumer<Boolean> holdsBack) {
         try {
             if (authentication.expectsRawToken()) {
                 return CompletableFuture.completedStage(
@@ -124,11 +135,13 @@ final class RequestRunner {
                                 .orElseGet(
                                         () -> new Result(List.of(ByteBuffer.allocate(4)), null)));
             }
-            KafkaRequest request = parse(frame, holdsBack);
+            KafkaRequest request = parse(frame, parsed, holdsBack);
             Result ofConnection = answerHere(request);
             return ofConnection != null
                     ? CompletableFuture.completedStage(ofConnection)
                     : handle(request).handle((reply, failure) -> resultOf(request, reply, failure));
+        } catch (BoundedReader.ShortOfMemory shortage) {
+            return startOnceItFits(frame, holdsBack);
         } catch (InvalidRequestException malformed) {
             return CompletableFuture.completedStage(
                     Result.close(String.valueOf(malformed.getMessage())));
@@ -139,7 +152,28 @@ final class RequestRunner {
         }
     }
 
-    private KafkaRequest parse(Frame frame, Consumer<Boolean> holdsBack) {
+    /**
+     * Only a Produce gets here. It holds memory for requests and may need some for batches, so it
+     * waits for that of replies, which it never waits for again.
+     */
+    private CompletionStage<Result> startOnceItFits(Frame frame, Consumer<Boolean> holdsBack) {
+        int fieldsMax = limits.fieldsMax(frame.bytes().getShort(0), frame.length());
+        frame.memory().resize(RequestLimits.memoryOf(frame.length(), 0));
+        Reservation parsed = frame.memory().newReservation(replyBudget);
+        var granted = new CompletableFuture<Boolean>();
+        holdsBack.accept(true);
+        parsed.addLater(
+                RequestLimits.memoryOf(frame.length(), fieldsMax),
+                true,
+                () -> eventLoop.execute(() -> granted.complete(true)));
+        return granted.thenCompose(
+                done -> {
+                    holdsBack.accept(false);
+                    return start(frame, parsed, holdsBack);
+                });
+    }
+
+    private KafkaRequest parse(Frame frame, Reservation parsed, Consumer<Boolean> holdsBack) {
         ByteBuffer bytes = frame.bytes();
         short id = bytes.getShort(0);
         short version = bytes.getShort(2);
@@ -151,7 +185,15 @@ final class RequestRunner {
         if (!isKnown && key != ApiKeys.API_VERSIONS) {
             throw new InvalidRequestException(unsupported(key, version));
         }
-        var reader = new BoundedReader(bytes, limits.fieldsMax(id, frame.length()));
+        var reader =
+                new BoundedReader(
+                        bytes,
+                        limits.fieldsMax(id, frame.length()),
+                        fields -> {
+                            long missing =
+                                    RequestLimits.memoryOf(frame.length(), fields) - parsed.bytes();
+                            return missing <= 0 || parsed.tryAdd(missing);
+                        });
         try {
             short headerVersion = key.requestHeaderVersion(version);
             var header = new RequestHeaderData(reader, headerVersion);
@@ -163,7 +205,7 @@ final class RequestRunner {
                             ? AbstractRequest.parseRequest(key, version, reader).request
                             : new ApiVersionsRequest(
                                     new ApiVersionsRequestData(), (short) 0, version);
-            frame.memory().resize(RequestLimits.memoryOf(frame.length(), reader.fields()));
+            parsed.resize(RequestLimits.memoryOf(frame.length(), reader.fields()));
             return new KafkaRequest(
                     contextOf(new RequestHeader(header, headerVersion)),
                     body,
@@ -171,7 +213,10 @@ final class RequestRunner {
                     eventLoop,
                     client.connected(),
                     frame.memory(),
+                    new ReplyMemory(frame.memory(), replyBudget),
                     holdsBack);
+        } catch (BoundedReader.ShortOfMemory shortage) {
+            throw shortage;
         } catch (RuntimeException malformed) {
             throw new InvalidRequestException(
                     "cannot parse version %d of a %s request: %s"
@@ -227,7 +272,7 @@ final class RequestRunner {
                     new UnsupportedVersionException(unsupported(key, request.version())));
         }
         try {
-            return api.get().handler().handle(request);
+            return request.replyMemory().run(api.get(), request);
         } catch (RuntimeException | LinkageError thrown) {
             return CompletableFuture.failedStage(thrown);
         }

@@ -32,7 +32,10 @@ public final class NodeMemory {
         REQUESTS(4),
         /** Kafka batches in their decompressed form, if the shares for requests have no room. */
         BATCHES(1),
-        /** Replies to clients, from before their entries are read until they are sent. */
+        /**
+         * Replies to clients, from before their entries are read until they are sent. Also the
+         * fields of a Kafka Produce, if the shares for requests have no room for them.
+         */
         REPLIES(4),
         /** Entries that groups have read before a worker asked for them. */
         READ_AHEAD(2),

@@ -1,7 +1,10 @@
 package io.walrus.node.kafka;
 
+import static io.walrus.node.kafka.RawKafkaClient.join;
+import static io.walrus.node.kafka.RawKafkaClient.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
@@ -17,6 +20,7 @@ import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.protocol.ProtocolOptions;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import java.io.IOException;
@@ -34,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -41,14 +46,17 @@ import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +79,7 @@ class KafkaConnectionTest {
     private final Vertx vertx = Vertx.vertx();
     private final ManualScheduler clock = new ManualScheduler();
     private final NodeMemory memory = new NodeMemory(8 << 20, 1 << 20);
+    private final MemoryOwner others = new MemoryOwner();
     private final ConnectionCounts counts = new ConnectionCounts();
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
     private final List<RawKafkaClient> clients = new ArrayList<>();
@@ -96,6 +105,7 @@ class KafkaConnectionTest {
     @AfterEach
     void allMemoryIsReturned() {
         try {
+            others.close();
             clients.forEach(RawKafkaClient::close);
             until(
                     () -> {
@@ -231,6 +241,100 @@ class KafkaConnectionTest {
         assertThat(call.request().body().data()).isEqualTo(produce(0, 100_000));
         assertThat(requests.usedBytes()).isGreaterThan(100_000);
         call.reply().complete(KafkaReply.NONE);
+    }
+
+    @Test
+    void replyToACommandIsEncodedOnlyOnceItFits() throws Exception {
+        Reservation full = fill(NodeMemory.Use.REPLIES);
+        var reply = new SyncGroupResponseData().setAssignment(new byte[100_000]);
+        RawKafkaClient client = connect();
+        client.send(new SyncGroupRequestData(), 0);
+
+        nextCall().reply().complete(KafkaReply.of(reply));
+
+        until(() -> full.budget().waiting() == 1);
+        assertThat(full.budget().freeBytes()).isZero();
+        full.close();
+        assertThat(client.receive(SyncGroupResponseData.class)).isEqualTo(reply);
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void queryWhoseReplyDoesNotFitRunsAgainWithMemoryReserved() throws Exception {
+        Reservation full = fill(NodeMemory.Use.REPLIES);
+        RawKafkaClient client = connect();
+        client.send(new ListGroupsRequestData(), 0);
+
+        nextCall().reply().complete(KafkaReply.of(groupNamed("a".repeat(20_000))));
+
+        until(() -> full.budget().waiting() == 1);
+        assertThat(full.budget().freeBytes()).isZero();
+        full.close();
+        Call again = nextCall();
+        assertThat(full.budget().usedBytes()).isGreaterThan(20_000);
+        again.reply().complete(KafkaReply.of(groupNamed("b".repeat(30_000))));
+        assertThat(client.receive(ListGroupsResponseData.class))
+                .isEqualTo(groupNamed("b".repeat(30_000)));
+    }
+
+    @Test
+    void queryThatHadToDropAPartRunsAgain() throws Exception {
+        Reservation full = fill(NodeMemory.Use.REPLIES);
+        ListGroupsResponseData whole = groupNamed("a".repeat(20_000));
+        RawKafkaClient client = connect();
+        client.send(new ListGroupsRequestData(), 0);
+        Call first = nextCall();
+
+        assertThatThrownBy(() -> first.request().replyMemory().keep(whole.groups().get(0)))
+                .isInstanceOf(ApiException.class);
+        full.close();
+        first.reply().complete(KafkaReply.of(new ListGroupsResponseData()));
+
+        nextCall().reply().complete(KafkaReply.of(whole));
+        assertThat(client.receive(ListGroupsResponseData.class)).isEqualTo(whole);
+    }
+
+    @Test
+    void produceWithManyEmptyPartitionsWaitsForMemoryAndKeepsItsTurn() throws Exception {
+        ProduceRequestData wide = produce(1, 10_000);
+        var topic = wide.topicData().iterator().next();
+        topic.setPartitionData(new ArrayList<>(topic.partitionData()));
+        while (topic.partitionData().size() < 500) {
+            topic.partitionData().add(new ProduceRequestData.PartitionProduceData());
+        }
+        Reservation replies = fill(NodeMemory.Use.REPLIES);
+        Reservation small = fill(NodeMemory.Use.SMALL_REQUESTS);
+        Reservation requests = fill(NodeMemory.Use.REQUESTS);
+        requests.remove(20_000);
+
+        connect()
+                .write(
+                        join(
+                                RawKafkaClient.frame(wide, PRODUCE),
+                                RawKafkaClient.frame(produce(1, 10), PRODUCE)));
+
+        until(() -> replies.budget().waiting() == 1 || !calls.isEmpty());
+        assertThat(requests.budget().freeBytes()).isNotNegative();
+        assertThat(calls).isEmpty();
+        replies.close();
+        for (ProduceRequestData expected : List.of(wide, produce(1, 10))) {
+            Call call = nextCall();
+            assertThat(call.request().body().data()).isEqualTo(expected);
+            call.reply().complete(KafkaReply.NONE);
+        }
+        small.close();
+        requests.close();
+    }
+
+    private Reservation fill(NodeMemory.Use use) {
+        Reservation all = others.newReservation(memory.budget(use));
+        all.add(all.budget().limitBytes());
+        return all;
+    }
+
+    private static ListGroupsResponseData groupNamed(String name) {
+        return new ListGroupsResponseData()
+                .setGroups(List.of(new ListGroupsResponseData.ListedGroup().setGroupId(name)));
     }
 
     @Test
@@ -404,7 +508,11 @@ class KafkaConnectionTest {
                 new ApiTable(
                         List.of(
                                 new KafkaApi(ApiKeys.PRODUCE, 0, PRODUCE, handler),
-                                new KafkaApi(ApiKeys.FETCH, 4, FETCH, handler)));
+                                new KafkaApi(ApiKeys.FETCH, 4, FETCH, handler),
+                                new KafkaApi(
+                                        ApiKeys.SYNC_GROUP, 0, 0, KafkaApi.Kind.COMMAND, handler),
+                                new KafkaApi(
+                                        ApiKeys.LIST_GROUPS, 0, 0, KafkaApi.Kind.QUERY, handler)));
         var options =
                 new ProtocolOptions(
                         "127.0.0.1",
@@ -481,19 +589,5 @@ class KafkaConnectionTest {
                                                 new ProduceRequestData.PartitionProduceData()
                                                         .setRecords(records(bytes)))));
         return request;
-    }
-
-    private static MemoryRecords records(int length) {
-        byte[] bytes = new byte[length];
-        for (int i = 0; i < length; i++) {
-            bytes[i] = (byte) (i % 251);
-        }
-        return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes));
-    }
-
-    private static byte[] join(byte[]... parts) {
-        var all = ByteBuffer.allocate(Arrays.stream(parts).mapToInt(part -> part.length).sum());
-        Arrays.stream(parts).forEach(all::put);
-        return all.array();
     }
 }

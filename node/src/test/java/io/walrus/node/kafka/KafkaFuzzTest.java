@@ -45,6 +45,7 @@ class KafkaFuzzTest {
                 new RequestRunner(
                         NO_APIS,
                         limits,
+                        memory.budget(NodeMemory.Use.REPLIES),
                         authentication,
                         new RequestRunner.Client(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),

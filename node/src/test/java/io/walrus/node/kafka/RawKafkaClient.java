@@ -8,9 +8,11 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
@@ -89,5 +91,19 @@ public final class RawKafkaClient implements AutoCloseable {
                 RequestUtils.serialize(
                         header.data(), header.headerVersion(), request, header.apiVersion());
         return ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body).array();
+    }
+
+    static MemoryRecords records(int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = (byte) (i % 251);
+        }
+        return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes));
+    }
+
+    static byte[] join(byte[]... parts) {
+        var all = ByteBuffer.allocate(Arrays.stream(parts).mapToInt(part -> part.length).sum());
+        Arrays.stream(parts).forEach(all::put);
+        return all.array();
     }
 }

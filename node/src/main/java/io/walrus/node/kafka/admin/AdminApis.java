@@ -26,13 +26,13 @@ public final class AdminApis {
 
     public List<KafkaApi> apis() {
         return List.of(
-                KafkaApi.of(ApiKeys.METADATA, 0, 13, metadata::metadata),
+                KafkaApi.query(ApiKeys.METADATA, 0, 13, metadata::metadata),
                 KafkaApi.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, metadata::describeCluster),
                 KafkaApi.of(ApiKeys.CREATE_TOPICS, 2, 7, topics::createTopics),
                 KafkaApi.of(ApiKeys.CREATE_PARTITIONS, 0, 3, topics::createPartitions),
                 KafkaApi.of(ApiKeys.DELETE_TOPICS, 1, 6, topics::deleteTopics),
                 KafkaApi.of(ApiKeys.DELETE_RECORDS, 0, 2, topics::deleteRecords),
-                KafkaApi.of(ApiKeys.DESCRIBE_CONFIGS, 1, 4, configs::describe),
+                KafkaApi.query(ApiKeys.DESCRIBE_CONFIGS, 1, 4, configs::describe),
                 KafkaApi.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, configs::alterIncrementally),
                 KafkaApi.of(ApiKeys.ALTER_CONFIGS, 0, 2, configs::replace),
                 new KafkaApi(ApiKeys.DESCRIBE_ACLS, 1, 3, AdminApis::refuseAcls),

@@ -8,8 +8,6 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.task.MemoryBudget;
-import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -64,11 +62,9 @@ final class MetadataApi {
                 .thenCompose(
                         isCurrent ->
                                 createMissing(request, asked, isCurrent)
-                                        .thenCompose(
+                                        .thenApply(
                                                 missing ->
-                                                        replyOnceItFits(
-                                                                request, asked, missing,
-                                                                isCurrent)));
+                                                        reply(request, asked, missing, isCurrent)));
     }
 
     CompletionStage<DescribeClusterResponseData> describeCluster(KafkaRequest request) {
@@ -165,27 +161,6 @@ final class MetadataApi {
                                                 && err.code() == ErrorCode.AT_LIMIT
                                         ? Errors.POLICY_VIOLATION
                                         : Errors.LEADER_NOT_AVAILABLE);
-    }
-
-    /**
-     * After a failover, many clients wait for the same catch-up. Each reply is charged as soon as
-     * it is built, so they exceed the budget by only one reply for each event loop.
-     */
-    private CompletionStage<MetadataResponseData> replyOnceItFits(
-            KafkaRequest request,
-            List<MetadataRequestTopic> asked,
-            Map<String, Errors> missing,
-            boolean isCurrent) {
-        MemoryBudget replies = services.memory().budget(NodeMemory.Use.REPLIES);
-        if (replies.freeBytes() >= 0) {
-            return CompletableFuture.completedStage(reply(request, asked, missing, isCurrent));
-        }
-        return request.awaitMemory(replies, 0)
-                .thenCompose(
-                        turn -> {
-                            turn.close();
-                            return replyOnceItFits(request, asked, missing, isCurrent);
-                        });
     }
 
     private MetadataResponseData reply(

@@ -11,7 +11,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param versionMin the oldest version that is offered
  * @param versionMax the newest version that is offered, inclusive
  */
-public record KafkaApi(ApiKeys key, int versionMin, int versionMax, Handler handler) {
+public record KafkaApi(ApiKeys key, int versionMin, int versionMax, Kind kind, Handler handler) {
+
+    /** How {@link ReplyMemory} keeps the replies of an API within the budget. */
+    public enum Kind {
+        /** The handler reserves what it reads; the rest of a reply is as small as its request. */
+        SELF_LIMITING,
+        /** The handler must run only once, so its reply is kept until it can be encoded. */
+        COMMAND,
+        /** The handler may run twice, so a reply that does not fit is dropped and built again. */
+        QUERY
+    }
 
     /** Answers the requests of one API. */
     @FunctionalInterface
@@ -36,16 +46,31 @@ public record KafkaApi(ApiKeys key, int versionMin, int versionMax, Handler hand
         }
     }
 
-    /** Creates a row whose handler always replies with a message. */
+    /** Creates a {@link Kind#SELF_LIMITING} row. */
+    public KafkaApi(ApiKeys key, int versionMin, int versionMax, Handler handler) {
+        this(key, versionMin, versionMax, Kind.SELF_LIMITING, handler);
+    }
+
+    /** Creates a {@link Kind#COMMAND} row whose handler always replies with a message. */
     public static KafkaApi of(
             ApiKeys key,
             int versionMin,
             int versionMax,
             Function<KafkaRequest, CompletionStage<? extends ApiMessage>> handler) {
-        return new KafkaApi(
-                key,
-                versionMin,
-                versionMax,
-                request -> handler.apply(request).thenApply(KafkaReply::of));
+        return new KafkaApi(key, versionMin, versionMax, Kind.COMMAND, replying(handler));
+    }
+
+    /** Creates a {@link Kind#QUERY} row whose handler always replies with a message. */
+    public static KafkaApi query(
+            ApiKeys key,
+            int versionMin,
+            int versionMax,
+            Function<KafkaRequest, CompletionStage<? extends ApiMessage>> handler) {
+        return new KafkaApi(key, versionMin, versionMax, Kind.QUERY, replying(handler));
+    }
+
+    private static Handler replying(
+            Function<KafkaRequest, CompletionStage<? extends ApiMessage>> handler) {
+        return request -> handler.apply(request).thenApply(KafkaReply::of);
     }
 }

@@ -21,6 +21,7 @@ import org.apache.kafka.common.requests.RequestContext;
  * @param connected whether the client is still connected
  * @param memory the request's reservation, which owns those of the handler and is closed when the
  *     handler completes
+ * @param replyMemory is charged for the reply before it is encoded
  * @param holdsBack while true, no later request of the connection starts. A Produce sets it on the
  *     event loop while it waits to start its appends
  */
@@ -31,6 +32,7 @@ public record KafkaRequest(
         Executor eventLoop,
         BooleanSupplier connected,
         Reservation memory,
+        ReplyMemory replyMemory,
         Consumer<Boolean> holdsBack) {
 
     /** Returns the fields of the request, for example {@code data(FetchRequestData.class)}. */

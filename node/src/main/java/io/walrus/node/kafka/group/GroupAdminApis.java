@@ -63,6 +63,7 @@ final class GroupAdminApis {
                         group ->
                                 shard.allows(
                                         group.groupId(), OffsetApis.mayInspect(request.rights())))
+                .map(request.replyMemory()::keep)
                 .toList();
     }
 
@@ -81,7 +82,7 @@ final class GroupAdminApis {
                                 found.setAuthorizedOperations(
                                         operations(shard, group, request.rights()));
                             }
-                            return shard.confirm(found);
+                            return shard.confirm(request.replyMemory().keep(found));
                         },
                         (group, error) ->
                                 DescribeGroupsResponse.groupError(
@@ -109,7 +110,7 @@ final class GroupAdminApis {
                                 found.setAuthorizedOperations(
                                         operations(shard, group, request.rights()));
                             }
-                            return shard.confirm(found);
+                            return shard.confirm(request.replyMemory().keep(found));
                         },
                         (group, error) ->
                                 new ConsumerGroupDescribeResponseData.DescribedGroup()

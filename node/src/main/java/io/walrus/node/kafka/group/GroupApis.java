@@ -34,11 +34,12 @@ public final class GroupApis implements AutoCloseable {
                         KafkaApi.of(
                                 ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, members::consumerHeartbeat),
                         KafkaApi.of(ApiKeys.OFFSET_COMMIT, 2, 10, offsets::commit),
-                        KafkaApi.of(ApiKeys.OFFSET_FETCH, 1, 10, offsets::fetch),
+                        KafkaApi.query(ApiKeys.OFFSET_FETCH, 1, 10, offsets::fetch),
                         KafkaApi.of(ApiKeys.OFFSET_DELETE, 0, 0, offsets::delete),
-                        KafkaApi.of(ApiKeys.LIST_GROUPS, 0, 5, admin::list),
-                        KafkaApi.of(ApiKeys.DESCRIBE_GROUPS, 0, 6, admin::describeClassic),
-                        KafkaApi.of(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, admin::describeConsumer),
+                        KafkaApi.query(ApiKeys.LIST_GROUPS, 0, 5, admin::list),
+                        KafkaApi.query(ApiKeys.DESCRIBE_GROUPS, 0, 6, admin::describeClassic),
+                        KafkaApi.query(
+                                ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, admin::describeConsumer),
                         KafkaApi.of(ApiKeys.DELETE_GROUPS, 0, 2, admin::delete));
     }
 

@@ -178,7 +178,10 @@ final class OffsetApis {
                         ? coordinators.run(
                                 group.groupId(),
                                 mayInspect(request.rights()),
-                                shard -> shard.confirm(read(shard, request, group)))
+                                shard ->
+                                        shard.confirm(
+                                                request.replyMemory()
+                                                        .keep(read(shard, request, group))))
                         : CompletableFuture.failedStage(Errors.NOT_COORDINATOR.exception());
         return found.exceptionally(
                 failure -> {

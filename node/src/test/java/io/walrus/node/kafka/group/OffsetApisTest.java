@@ -33,6 +33,15 @@ final class OffsetApisTest {
     }
 
     @Test
+    void offsetsThatWereReadAreChargedBeforeTheReplyIsComplete() {
+        broker.commit(commitRequest("orders", 0, 5, "m".repeat(4_000)), 8);
+
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        assertThat(broker.replies.usedBytes()).isGreaterThan(4_000);
+    }
+
+    @Test
     void invalidCommitsAreRefusedAndCreateNoGroup() {
         OffsetCommitRequestData byId = commitRequest("", 0, 1, "");
         byId.topics().get(0).setTopicId(new Uuid(1, 2));

@@ -5,7 +5,9 @@ import io.walrus.node.commit.OneCoordinator;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.kafka.api.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Reservation;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +76,7 @@ final class OneBroker implements AutoCloseable {
     final OffsetApis offsets;
     final GroupAdminApis admin;
     KafkaRights rights = new Rights("", "");
+    final MemoryBudget replies = new MemoryBudget(1 << 30);
 
     private final GroupThread thread = new GroupThread();
 
@@ -110,6 +113,7 @@ final class OneBroker implements AutoCloseable {
                 AbstractRequest.parseRequest(
                                 key, version, MessageUtil.toByteBufferAccessor(data, version))
                         .request;
+        Reservation memory = new MemoryBudget(0).newReservation();
         return handler.apply(
                         new KafkaRequest(
                                 context,
@@ -117,7 +121,8 @@ final class OneBroker implements AutoCloseable {
                                 rights,
                                 Runnable::run,
                                 () -> true,
-                                new MemoryBudget(0).newReservation(),
+                                memory,
+                                new ReplyMemory(memory, replies),
                                 holdsBack -> {}))
                 .handle(
                         (reply, failure) ->
