@@ -6,6 +6,7 @@ import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.OffsetsLog;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Reply;
@@ -47,6 +48,7 @@ final class Coordinators implements AutoCloseable {
     private final MetadataService metadata;
     private final KafkaTopics topics;
     private final Scheduler scheduler;
+    private final ClusterClock clock;
     private final long shardBytesMax;
     private final Executor thread;
     private volatile boolean isClosed;
@@ -63,12 +65,14 @@ final class Coordinators implements AutoCloseable {
             MetadataService metadata,
             KafkaTopics topics,
             Scheduler scheduler,
+            ClusterClock clock,
             Executor thread,
             long shardBytesMax) {
         this.offsets = offsets;
         this.metadata = metadata;
         this.topics = topics;
         this.scheduler = scheduler;
+        this.clock = clock;
         this.shardBytesMax = shardBytesMax;
         this.thread = thread;
         // Sessions and offsets must expire even if no client asks for their groups.
@@ -151,7 +155,7 @@ final class Coordinators implements AutoCloseable {
         }
         Shard shard = shards.get(log);
         if (shard == null) {
-            shard = Shard.load(log, image(), thread, scheduler, shardBytesMax);
+            shard = Shard.load(log, image(), thread, scheduler, clock, shardBytesMax);
             shards.put(log, shard);
             log.ended().thenRunAsync(() -> unload(log), thread);
         }

@@ -18,6 +18,7 @@ public final class GroupApis implements AutoCloseable {
                         services.metadata(),
                         services.topics(),
                         services.scheduler(),
+                        services.plane().survey().clock(),
                         services.groupThread(),
                         Runtime.getRuntime().maxMemory() / 16);
         var finder = new CoordinatorFinder(services);

@@ -4,6 +4,7 @@ import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.OffsetsLog;
 import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -47,11 +48,16 @@ final class Shard {
     private boolean isUnloaded;
 
     private Shard(
-            OffsetsLog log, TopicImage image, Executor thread, Scheduler scheduler, long bytesMax) {
+            OffsetsLog log,
+            TopicImage image,
+            Executor thread,
+            Scheduler scheduler,
+            ClusterClock clock,
+            long bytesMax) {
         this.log = log;
         this.image = image;
         this.thread = thread;
-        this.tasks = new ShardTasks(scheduler, thread);
+        this.tasks = new ShardTasks(scheduler, clock, thread);
         this.kafka = ShardFactory.create(log.index(), tasks, scheduler);
         this.memory =
                 new ShardMemory(
@@ -66,14 +72,19 @@ final class Shard {
      * group, only that is dropped: its members join again and keep their offsets.
      */
     static Shard load(
-            OffsetsLog log, TopicImage image, Executor thread, Scheduler scheduler, long bytesMax) {
+            OffsetsLog log,
+            TopicImage image,
+            Executor thread,
+            Scheduler scheduler,
+            ClusterClock clock,
+            long bytesMax) {
         List<StateRecord> records = log.state().records();
         var rejected = new HashSet<String>();
         Shard shard;
         int rejectedBefore;
         do {
             rejectedBefore = rejected.size();
-            shard = new Shard(log, image, thread, scheduler, bytesMax);
+            shard = new Shard(log, image, thread, scheduler, clock, bytesMax);
             shard.restore(records, rejected);
         } while (rejected.size() > rejectedBefore);
 

@@ -52,7 +52,7 @@ final class ShardFactory {
                 .withAuthorizerPlugin(Optional.empty())
                 .withLogContext(logs)
                 .withSnapshotRegistry(new SnapshotRegistry(logs))
-                .withTime(new SchedulerTime(scheduler))
+                .withTime(new ShardTime(tasks, scheduler))
                 .withTimer(tasks.timer())
                 .withExecutor(tasks.executor())
                 .withCoordinatorMetrics(metrics)
@@ -73,10 +73,10 @@ final class ShardFactory {
         }
     }
 
-    private record SchedulerTime(Scheduler scheduler) implements Time {
+    private record ShardTime(ShardTasks tasks, Scheduler scheduler) implements Time {
         @Override
         public long milliseconds() {
-            return scheduler.currentTimeMillis();
+            return tasks.currentTimeMillis();
         }
 
         @Override

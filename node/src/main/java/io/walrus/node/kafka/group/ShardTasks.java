@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.group;
 
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +26,9 @@ final class ShardTasks {
     /** Kafka's keys for timers and for background tasks may be equal. */
     private static final String BACKGROUND = "background:";
 
+    /** The key of the task with which Kafka removes expired offsets. */
+    private static final String EXPIRY = "expire-group-metadata";
+
     /** The heap that a task needs besides its key, including the member that it belongs to. */
     private static final int TASK_BYTES = 500;
 
@@ -33,12 +37,15 @@ final class ShardTasks {
     }
 
     private final Scheduler scheduler;
+    private final ClusterClock clock;
     private final Executor thread;
     private final Map<String, Task> tasks = new HashMap<>();
     private Consumer<CoordinatorResult<Void, CoordinatorRecord>> results = result -> {};
     private long bytes;
+    private boolean isExpiring;
 
-    ShardTasks(Scheduler scheduler, Executor thread) {
+    ShardTasks(Scheduler scheduler, ClusterClock clock, Executor thread) {
+        this.clock = clock;
         this.scheduler = scheduler;
         this.thread = thread;
     }
@@ -51,6 +58,17 @@ final class ShardTasks {
     /** Returns the estimated size of the scheduled tasks on the heap. */
     long bytes() {
         return bytes;
+    }
+
+    /**
+     * Returns the time of day for Kafka's coordinator. Like entries, commits are dated with the
+     * later time and expire by the earlier one, so a minority of wrong clocks removes none early.
+     */
+    long currentTimeMillis() {
+        if (!isExpiring) {
+            return clock.latestMillis();
+        }
+        return clock.isConfirmed() ? clock.earliestMillis() : 0;
     }
 
     void cancelAll() {
@@ -83,6 +101,7 @@ final class ShardTasks {
             return;
         }
         cancel(key);
+        isExpiring = key.equals(EXPIRY);
         try {
             results.accept(operation.generateRecords());
         } catch (RuntimeException failure) {
@@ -90,6 +109,8 @@ final class ShardTasks {
             if (retryMillis != NO_RETRY) {
                 schedule(key, retryMillis, retryMillis, operation);
             }
+        } finally {
+            isExpiring = false;
         }
     }
 

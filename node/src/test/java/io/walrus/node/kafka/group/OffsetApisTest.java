@@ -117,6 +117,40 @@ final class OffsetApisTest {
     }
 
     @Test
+    void coordinatorWhoseClockIsAheadKeepsYoungOffsets() {
+        broker.commit("orders", 0, 5);
+        broker.clock.confirmBy(() -> false);
+        broker.pass(TimeUnit.DAYS.toMillis(8));
+        assertThat(broker.fetch("orders")).as("before the other clocks are known").isEqualTo(5L);
+
+        otherClocksDifferBy(-8);
+        broker.clock.confirmBy(() -> true);
+        broker.pass(TimeUnit.DAYS.toMillis(6));
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        broker.pass(TimeUnit.DAYS.toMillis(2));
+        assertThat(broker.fetch("orders")).isEqualTo(-1L);
+    }
+
+    @Test
+    void coordinatorWhoseClockIsBehindDatesCommitsByTheOtherClocks() {
+        otherClocksDifferBy(30);
+        broker.commit("orders", 0, 5);
+
+        otherClocksDifferBy(0);
+        broker.pass(TimeUnit.DAYS.toMillis(36));
+
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+    }
+
+    private void otherClocksDifferBy(int days) {
+        long millis = broker.clock.wallMillis() + TimeUnit.DAYS.toMillis(days);
+        for (int node = 2; node <= 3; node++) {
+            broker.clock.record(node, millis, millis, broker.clock.monotonicMillis());
+        }
+    }
+
+    @Test
     void fullCoordinatorRefusesNewOffsetsButAdvancesExistingOnes() {
         int accepted = 0;
         while (accepted < 1_000 && broker.commit("payments", accepted, 1) == Errors.NONE) {

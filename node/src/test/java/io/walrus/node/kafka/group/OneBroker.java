@@ -6,6 +6,7 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.api.ReplyMemory;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import java.net.InetAddress;
@@ -70,6 +71,7 @@ final class OneBroker implements AutoCloseable {
     }
 
     final OneCoordinator node = new OneCoordinator();
+    final ClusterClock clock = new ClusterClock(node.scheduler);
     final KafkaTopics topics;
     final Coordinators coordinators;
     final MemberApis members;
@@ -87,7 +89,13 @@ final class OneBroker implements AutoCloseable {
         topics = new KafkaTopics(node.metadata);
         coordinators =
                 new Coordinators(
-                        node.offsets, node.metadata, topics, node.scheduler, thread, BYTES_MAX);
+                        node.offsets,
+                        node.metadata,
+                        topics,
+                        node.scheduler,
+                        clock,
+                        thread,
+                        BYTES_MAX);
         members = new MemberApis(coordinators);
         offsets = new OffsetApis(coordinators, node.metadata, topics);
         admin = new GroupAdminApis(coordinators);
