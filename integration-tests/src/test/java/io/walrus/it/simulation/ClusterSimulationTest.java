@@ -61,7 +61,7 @@ final class ClusterSimulationTest {
     void kafkaClientsGetWorkDoneAndKeepTheRunDeterministic() {
         for (long seed = 0; seed < 100; seed++) {
             List<String> trace = traceOf(seed);
-            if (trace.stream().anyMatch(line -> line.contains("answers Kafka"))) {
+            if (trace.stream().anyMatch(line -> line.contains("answers Kafka: SyncGroup"))) {
                 assertThat(trace).isEqualTo(traceOf(seed));
                 assertThat(String.join("\n", trace))
                         .containsPattern("ProduceResponseData.*errorCode=0")
@@ -70,7 +70,7 @@ final class ClusterSimulationTest {
                 return;
             }
         }
-        throw new AssertionError("no run has Kafka clients");
+        throw new AssertionError("no run has a Kafka consumer that joins its group");
     }
 
     private static List<String> traceOf(long seed) {

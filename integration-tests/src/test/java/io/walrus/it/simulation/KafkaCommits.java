@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -35,16 +36,48 @@ final class KafkaCommits {
     /** Whether the offset has been read since the last error, which may have been a failover. */
     private boolean isVerified;
 
+    private Optional<KafkaMember> member = Optional.empty();
+    private LongConsumer onAssigned = offset -> {};
+
     KafkaCommits(KafkaPartition partition, String group) {
         this.partition = partition;
         this.group = group;
     }
 
     /**
+     * Commits as a member of the group from now on.
+     *
+     * @param resume receives the committed offset after each join, or -1 if there is none
+     */
+    KafkaMember subscribe(LongConsumer resume) {
+        member = Optional.of(new KafkaMember(partition, group));
+        onAssigned = resume;
+        return member.get();
+    }
+
+    /**
      * Reads the offset after each error, so that no new commit hides the loss of an earlier one.
      */
     Future<?> step(long position) {
-        return isVerified && partition.time.chance(0.85) ? commit(position) : verify();
+        Timeline time = partition.time;
+        if (!isVerified || time.chance(0.15)) {
+            return verify();
+        }
+        if (member.flatMap(KafkaMember::identity).isPresent()) {
+            KafkaMember joined = member.get();
+            if (time.chance(0.2)) {
+                return atCoordinator(joined::heartbeat);
+            }
+            if (joined.fenced().isPresent() && time.chance(0.1)) {
+                return commitAsFenced();
+            }
+            if (time.chance(0.05)) {
+                joined.restart();
+            } else if (time.chance(0.05)) {
+                joined.rebalance();
+            }
+        }
+        return commit(position);
     }
 
     /** The node that answered the last request, if that succeeded. */
@@ -52,33 +85,88 @@ final class KafkaCommits {
         return coordinator.filter(KafkaLink::isOpen).map(link -> link.nodeId);
     }
 
-    /** Completes with whether the commit was acknowledged. */
+    /**
+     * Completes with whether the commit was acknowledged. A member that has lost its assignment
+     * joins again instead.
+     */
     Future<Boolean> commit(long offset) {
+        Optional<KafkaMember.Identity> identity = member.flatMap(KafkaMember::identity);
+        if (member.isPresent() && identity.isEmpty()) {
+            return join(member.get()).map(false);
+        }
         var commit = new Commit(offset, "c" + ++commits);
+        OffsetCommitRequestData request = requestFor(commit);
+        identity.ifPresent(own -> own.sign(request));
+        return atCoordinator(link -> send(link, request).map(code -> committed(commit, code)));
+    }
+
+    private Future<Boolean> join(KafkaMember joining) {
+        return atCoordinator(joining::join)
+                .compose(isJoined -> isJoined ? verify() : Future.succeededFuture(false))
+                .onSuccess(
+                        isRead -> {
+                            if (isRead) {
+                                onAssigned.accept(current.offset());
+                            } else {
+                                joining.rebalance();
+                            }
+                        });
+    }
+
+    /**
+     * Commits for a member that has been replaced. The commit must be refused, and a later read
+     * fails if it shows up. Completes with whether a node answered.
+     */
+    Future<Boolean> commitAsFenced() {
+        KafkaMember.Identity stale = member.flatMap(KafkaMember::fenced).orElseThrow();
+        OffsetCommitRequestData request = stale.sign(requestFor(new Commit(1L << 40, "fenced")));
+        return atCoordinator(
+                link ->
+                        send(link, request)
+                                .map(
+                                        code -> {
+                                            partition.expect(
+                                                    !code.equals(Optional.of(Errors.NONE.code())),
+                                                    () ->
+                                                            "a fenced member of "
+                                                                    + group
+                                                                    + " has committed");
+                                            return code.isPresent();
+                                        }));
+    }
+
+    private OffsetCommitRequestData requestFor(Commit commit) {
         var committed =
                 new OffsetCommitRequestData.OffsetCommitRequestPartition()
                         .setPartitionIndex(partition.index)
-                        .setCommittedOffset(offset)
+                        .setCommittedOffset(commit.offset())
                         .setCommittedMetadata(commit.metadata());
-        var request =
-                new OffsetCommitRequestData()
-                        .setGroupId(group)
-                        .setTopics(
-                                List.of(
-                                        new OffsetCommitRequestData.OffsetCommitRequestTopic()
-                                                .setName(partition.topic)
-                                                .setPartitions(List.of(committed))));
-        return atCoordinator(
-                link ->
-                        link.send(request, 9, OffsetCommitResponseData.class)
-                                .map(reply -> committed(commit, reply)));
+        return new OffsetCommitRequestData()
+                .setGroupId(group)
+                .setTopics(
+                        List.of(
+                                new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                                        .setName(partition.topic)
+                                        .setPartitions(List.of(committed))));
     }
 
-    private boolean committed(Commit commit, Optional<OffsetCommitResponseData> reply) {
-        boolean isStored =
-                reply.map(data -> data.topics().get(0).partitions().get(0))
-                        .filter(result -> result.errorCode() == Errors.NONE.code())
-                        .isPresent();
+    /** Completes with the error code, if a reply arrives. */
+    private static Future<Optional<Short>> send(KafkaLink link, OffsetCommitRequestData request) {
+        return link.send(request, 9, OffsetCommitResponseData.class)
+                .map(
+                        reply ->
+                                reply.map(
+                                        data ->
+                                                data.topics()
+                                                        .get(0)
+                                                        .partitions()
+                                                        .get(0)
+                                                        .errorCode()));
+    }
+
+    private boolean committed(Commit commit, Optional<Short> errorCode) {
+        member.ifPresent(joined -> errorCode.ifPresent(joined::accepts));
+        boolean isStored = errorCode.equals(Optional.of(Errors.NONE.code()));
         if (isStored) {
             current = commit;
         } else {

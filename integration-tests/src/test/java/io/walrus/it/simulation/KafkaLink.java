@@ -124,7 +124,10 @@ final class KafkaLink {
                     AbstractResponse.parseResponse(
                             bytes.slice(bytes.position(), length), call.header());
             bytes.position(bytes.position() + length);
-            time.note(() -> "node %d answers Kafka: %s".formatted(nodeId, reply));
+            time.note(
+                    () ->
+                            "node %d answers Kafka: %s"
+                                    .formatted(nodeId, KafkaMember.withoutIds(reply.toString())));
             if (reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR)) {
                 time.fail("node %d answered with %s".formatted(nodeId, reply));
             }

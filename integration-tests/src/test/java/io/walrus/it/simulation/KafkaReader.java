@@ -6,6 +6,7 @@ import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -40,14 +41,42 @@ final class KafkaReader {
     /** The leader epoch of the record before the position; -1 if that is not known. */
     private int epoch = -1;
 
+    /** The group has consumed, or found trimmed, everything before this offset. */
+    private long consumedEnd;
+
+    /** Takes effect at the next poll, since a fetch may be in flight. */
+    private OptionalLong resumeAt = OptionalLong.empty();
+
     KafkaReader(KafkaPartition partition, String group) {
         this.partition = partition;
         this.time = partition.time;
         this.commits = new KafkaCommits(partition, group);
     }
 
+    /** Joins its group before it commits, and resumes at the committed offset after each join. */
+    KafkaMember subscribe() {
+        return commits.subscribe(offset -> resumeAt = OptionalLong.of(Math.max(0, offset)));
+    }
+
+    private void resume(long committed) {
+        consumedEnd = Math.max(consumedEnd, position);
+        partition.expect(
+                committed <= consumedEnd,
+                () ->
+                        "a group resumes at %d, but has consumed only up to %d"
+                                .formatted(committed, consumedEnd));
+        resumeAt = OptionalLong.empty();
+        position = committed;
+        epoch = -1;
+    }
+
+    long position() {
+        return position;
+    }
+
     /** Fetches once, or first finds the leader and validates its position there. */
     Future<?> poll() {
+        resumeAt.ifPresent(this::resume);
         if (leader.filter(KafkaLink::isOpen).isPresent()) {
             return fetch(leader.get());
         }

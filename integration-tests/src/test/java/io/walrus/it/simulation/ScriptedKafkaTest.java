@@ -8,6 +8,7 @@ import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.RecordCommand;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -60,6 +61,56 @@ final class ScriptedKafkaTest {
                         new Convergence(script.cluster).await();
                     }
                 });
+    }
+
+    @Test
+    void groupResumesAtItsCommitAndFencesItsEarlierMembersThroughFailovers() {
+        run(
+                (script, partition) -> {
+                    KafkaReader reader = partition.newReader();
+                    KafkaMember member = reader.subscribe();
+                    KafkaCommits commits = reader.commits;
+                    var writer = new KafkaWriter(partition);
+                    for (Runnable change : List.<Runnable>of(member::rebalance, member::restart)) {
+                        consumeMore(script, writer, reader);
+                        long committed = reader.position();
+                        insist(script, () -> commits.commit(committed));
+                        consumeMore(script, writer, reader);
+
+                        change.run();
+                        insist(
+                                script,
+                                () ->
+                                        commits.commit(committed)
+                                                .map(done -> member.identity().isPresent()));
+                        Machine coordinator =
+                                script.cluster.machine(commits.coordinatorId().orElseThrow());
+                        coordinator.cutPower();
+                        insist(script, commits::verify);
+                        insist(script, commits::commitAsFenced);
+                        insist(script, commits::verify);
+
+                        Future<?> resumed = reader.poll();
+                        assertThat(reader.position()).isEqualTo(committed);
+                        script.clients.await(resumed);
+                        coordinator.start();
+                        new Convergence(script.cluster).await();
+                    }
+                    reader.finish();
+                    partition.records.check();
+                    partition.check();
+                });
+    }
+
+    private static void consumeMore(Script script, KafkaWriter writer, KafkaReader reader) {
+        script.clients.await(reader.poll());
+        long before = reader.position();
+        insist(
+                script,
+                () ->
+                        writer.sendUnnumbered()
+                                .compose(sent -> reader.poll())
+                                .map(polled -> reader.position() > before));
     }
 
     @ParameterizedTest

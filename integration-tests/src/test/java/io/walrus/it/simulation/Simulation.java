@@ -242,6 +242,9 @@ final class Simulation {
         clients.repeat(3_000, writer::sendUnnumbered);
         for (KafkaPartition partition : kafka) {
             KafkaReader reader = partition.newReader();
+            if (time.chance(0.5)) {
+                reader.subscribe();
+            }
             clients.repeat(600, reader::poll);
             clients.repeat(300, reader::commit);
         }
