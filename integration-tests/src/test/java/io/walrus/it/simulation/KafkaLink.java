@@ -2,14 +2,21 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.kafka.SocketlessListener;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -24,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KafkaLink {
 
-    private record Call(RequestHeader header, Promise<Optional<ApiMessage>> answer) {}
+    private record Call(
+            RequestHeader header, ApiMessage request, Promise<Optional<ApiMessage>> answer) {}
 
     /** The node's end, which is created when the first bytes arrive. */
     private record Server(NodeProcess process, Supplier<SocketlessListener.Connection> accept) {}
@@ -35,6 +43,9 @@ final class KafkaLink {
     private final Network.Pipe requests;
     private final Network.Pipe replies;
     private final Deque<Call> unanswered = new ArrayDeque<>();
+
+    /** The calls whose replies the node has yet to send. */
+    private final Deque<Call> unsent = new ArrayDeque<>();
 
     /** Some clients wait long enough to see the node's own timeouts. */
     private final int timeoutMillis;
@@ -61,7 +72,7 @@ final class KafkaLink {
                         () ->
                                 listener.accept(
                                         node.process().newThread(),
-                                        bytes -> replies.send(() -> receive(bytes)),
+                                        bytes -> answer(node, bytes),
                                         reset));
         node.whenReset(reset);
     }
@@ -79,8 +90,9 @@ final class KafkaLink {
                         (short) version,
                         "simulation",
                         ++correlationId);
-        var call = new Call(header, Promise.promise());
+        var call = new Call(header, request, Promise.promise());
         unanswered.add(call);
+        unsent.add(call);
         ByteBuffer body =
                 RequestUtils.serialize(
                         header.data(), header.headerVersion(), request, header.apiVersion());
@@ -115,15 +127,65 @@ final class KafkaLink {
         return accepted;
     }
 
-    /** Parsing fails unless the replies are in the order of the requests. */
-    private void receive(ByteBuffer bytes) {
-        while (isOpen() && bytes.hasRemaining()) {
+    /** Runs on the node. Parsing fails unless the replies are in the order of the requests. */
+    private void answer(Node node, ByteBuffer bytes) {
+        List<AbstractResponse> sent = new ArrayList<>();
+        while (bytes.hasRemaining()) {
             int length = bytes.getInt();
-            Call call = unanswered.remove();
+            Call call = unsent.remove();
             AbstractResponse reply =
                     AbstractResponse.parseResponse(
                             bytes.slice(bytes.position(), length), call.header());
             bytes.position(bytes.position() + length);
+            sent.add(reply);
+            operationOf(call.request())
+                    .ifPresent(
+                            key ->
+                                    node.health()
+                                            .record(
+                                                    key,
+                                                    time.millis(),
+                                                    mustRetry(reply),
+                                                    call.request(),
+                                                    reply));
+        }
+        replies.send(() -> receive(sent));
+    }
+
+    /** Returns the key under which HealthIsHonest follows the attempts of a consumer. */
+    private static Optional<String> operationOf(ApiMessage request) {
+        if (request instanceof FetchRequestData fetch) {
+            FetchRequestData.FetchTopic topic = fetch.topics().get(0);
+            return Optional.of(
+                    "Fetch " + topic.topic() + " " + topic.partitions().get(0).partition());
+        }
+        if (request instanceof OffsetCommitRequestData commit) {
+            return operationOf(request, commit.groupId());
+        }
+        if (request instanceof OffsetFetchRequestData fetch) {
+            return operationOf(request, fetch.groups().get(0).groupId());
+        }
+        return request instanceof JoinGroupRequestData join
+                ? operationOf(request, join.groupId())
+                : Optional.empty();
+    }
+
+    private static Optional<String> operationOf(ApiMessage request, String group) {
+        return Optional.of(
+                ApiKeys.forId(request.apiKey()) + " " + CommittedOffsets.partitionOf(group));
+    }
+
+    private static boolean mustRetry(AbstractResponse reply) {
+        return reply.errorCounts().keySet().stream()
+                .anyMatch(error -> error.exception() instanceof RetriableException);
+    }
+
+    private void receive(List<AbstractResponse> sent) {
+        for (AbstractResponse reply : sent) {
+            if (!isOpen()) {
+                return;
+            }
+            Call call = unanswered.remove();
             time.note(
                     () ->
                             "node %d answers Kafka: %s"

@@ -114,8 +114,19 @@ final class NodeHealthCheck implements HealthCheck.Member {
             return;
         }
         String key = request.topic() + " " + (verb.group() == Verb.Group.APPEND ? "append" : verb);
-        if (!(reply instanceof Reply.Err err)
-                || !(err.code().mayRetry() || err.code().mayHaveHappened())) {
+        boolean hasFailed =
+                reply instanceof Reply.Err err
+                        && (err.code().mayRetry() || err.code().mayHaveHappened());
+        record(key, dueMillis, hasFailed, command, reply);
+    }
+
+    /**
+     * Records an outcome at the moment at which the node sends it.
+     *
+     * @param key is the same for all attempts at one operation on one partition
+     */
+    void record(String key, long dueMillis, boolean hasFailed, Object command, Object reply) {
+        if (!hasFailed) {
             streaks.remove(key);
             return;
         }
@@ -144,7 +155,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
     /**
      * The client must still be stuck a moment after the verdict, since a fault may just have ended.
      */
-    private void requireUnhealthy(BooleanSupplier isStuck, Command command, Object outcome) {
+    private void requireUnhealthy(BooleanSupplier isStuck, Object command, Object outcome) {
         if (isChecking || !isStuck.getAsBoolean()) {
             return;
         }

@@ -42,6 +42,33 @@ final class ScriptedKafkaLossTest {
     }
 
     @Test
+    void consumerThatStaysAtAMissingSegmentIsReportedByItsNode() {
+        run(
+                (script, partition) -> {
+                    var faults = new LossFaults(script.clients);
+                    Machine only = leader(script, partition);
+                    produceAndRoll(script, partition);
+                    produceAndRoll(script, partition);
+                    Machine.Backup copy = faults.copyOf(only);
+                    faults.replaceDisks(List.of(only));
+                    KafkaReader reader = partition.newReader();
+                    for (long end = time.millis() + 12_000; time.millis() < end; ) {
+                        script.clients.await(reader.poll());
+                    }
+
+                    Node asked = leader(script, partition).running().orElseThrow();
+                    assertThat(asked.plane().router().failing())
+                            .singleElement()
+                            .asString()
+                            .contains("Kafka's Fetch on " + TOPIC);
+
+                    faults.putBack(only, copy);
+                    reader.finish();
+                    NodeHealthCheck.awaitHealthy(script.cluster);
+                });
+    }
+
+    @Test
     void producerIsRefusedUntilThePartitionHasOffsetsAgain() {
         run(
                 (script, partition) -> {

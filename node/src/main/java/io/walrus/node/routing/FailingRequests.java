@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * Notices requests that keep failing through no fault of the client, so that the health check
  * reports a stuck client even if it knows nothing about the cause. Thread-safe.
  */
-final class FailingRequests {
+public final class FailingRequests {
 
     /** Longer than a failover takes. */
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -46,7 +46,7 @@ final class FailingRequests {
     /**
      * @param rpcNanos how long a request may wait before it is refused
      */
-    FailingRequests(LongSupplier clockNanos, long rpcNanos) {
+    public FailingRequests(LongSupplier clockNanos, long rpcNanos) {
         this.clockNanos = clockNanos;
         this.quietNanos = rpcNanos + PAUSE_NANOS;
     }
@@ -78,7 +78,8 @@ final class FailingRequests {
         };
     }
 
-    private void succeeded(String topic, String operation) {
+    /** Ends the streak of an operation. This allocates nothing unless requests are failing. */
+    public void succeeded(String topic, String operation) {
         if (streaks.isEmpty()) {
             return;
         }
@@ -89,8 +90,13 @@ final class FailingRequests {
         }
     }
 
-    /** An error that the client has caused counts as a success, since the request was served. */
-    private void failed(
+    /**
+     * An error that the client has caused counts as a success, since the request was served.
+     *
+     * @param topic the stored name of the partition
+     * @param dueNanos when the client could expect its reply
+     */
+    public void failed(
             String topic, String operation, long dueNanos, ErrorCode code, String message) {
         if (!code.mayRetry() && !code.mayHaveHappened() && code != ErrorCode.DAMAGED) {
             succeeded(topic, operation);
@@ -129,7 +135,7 @@ final class FailingRequests {
     }
 
     /** Returns one failure for each partition on which requests are stuck, sorted by name. */
-    List<TopicFailure> stuck() {
+    public List<TopicFailure> stuck() {
         forgetEnded(clockNanos.getAsLong());
         Map<String, TopicFailure> byTopic = new TreeMap<>();
         streaks.forEach(

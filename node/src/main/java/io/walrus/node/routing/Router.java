@@ -80,6 +80,11 @@ public final class Router {
         return failing.stuck();
     }
 
+    /** Returns where requests that do not pass through this router report their outcomes. */
+    public FailingRequests outcomes() {
+        return failing;
+    }
+
     /** Returns the entry point for requests that name topics as clients do. */
     public ClientRequests clients() {
         return clients;

@@ -99,7 +99,9 @@ final class Fetch {
                 new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
         response.responses().add(topicResponse);
         for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
-            var fetch = new PartitionFetch(reads, name, wanted);
+            var fetch =
+                    new PartitionFetch(
+                            reads, services.router().outcomes(), deadlineNanos, name, wanted);
             fetches.add(fetch);
             topicResponse.partitions().add(fetch.result());
         }

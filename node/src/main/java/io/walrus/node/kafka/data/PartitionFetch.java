@@ -5,6 +5,10 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.routing.FailingRequests;
+import io.walrus.node.segment.Refusals;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,7 +21,11 @@ import org.jspecify.annotations.Nullable;
 /** One partition of a {@link Fetch}. Each read continues where the previous one stopped. */
 final class PartitionFetch {
 
+    private static final String OPERATION = "Kafka's Fetch";
+
     private final FetchReads reads;
+    private final FailingRequests outcomes;
+    private final long dueNanos;
     private final @Nullable String topic;
     private final FetchPartition wanted;
 
@@ -29,9 +37,17 @@ final class PartitionFetch {
     private FetchReads.@Nullable Range range;
 
     /**
+     * @param dueNanos when the request stops waiting for entries
      * @param topic null if the client named an unknown topic id
      */
-    PartitionFetch(FetchReads reads, @Nullable String topic, FetchPartition wanted) {
+    PartitionFetch(
+            FetchReads reads,
+            FailingRequests outcomes,
+            long dueNanos,
+            @Nullable String topic,
+            FetchPartition wanted) {
+        this.outcomes = outcomes;
+        this.dueNanos = dueNanos;
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
@@ -82,11 +98,32 @@ final class PartitionFetch {
                                 return read(
                                         new FetchReads.Range(partition, end, bytesMax), isFirst);
                             })
-                    .exceptionally(this::fail)
-                    .thenRun(() -> records.trim());
+                    .handle((done, failure) -> endRead(partition, failure));
         } catch (ApiException refused) {
             return CompletableFuture.completedStage(fail(refused));
         }
+    }
+
+    private @Nullable Void endRead(TopicMetadata partition, @Nullable Throwable failure) {
+        records.trim();
+        if (failure == null) {
+            outcomes.succeeded(partition.name(), OPERATION);
+            return null;
+        }
+        // Kafka's exceptions are answers, such as OFFSET_OUT_OF_RANGE.
+        if (!(Errors.maybeUnwrapException(failure) instanceof ApiException)) {
+            Reply.Err cause = Refusals.of(failure);
+            // A Kafka consumer names no segment, so it is not to blame if one cannot be read.
+            boolean isAboutSegment =
+                    cause.code() == ErrorCode.NO_SEGMENT || cause.code() == ErrorCode.GONE;
+            outcomes.failed(
+                    partition.name(),
+                    OPERATION,
+                    dueNanos,
+                    isAboutSegment ? ErrorCode.NO_LEADER : cause.code(),
+                    cause.message());
+        }
+        return fail(failure);
     }
 
     private TopicMetadata find(Partitions partitions, KafkaRights rights) {

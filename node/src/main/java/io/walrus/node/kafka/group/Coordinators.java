@@ -1,14 +1,18 @@
 package io.walrus.node.kafka.group;
 
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.OffsetsLog;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +32,7 @@ import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,11 +49,17 @@ final class Coordinators implements AutoCloseable {
 
     private static final int GROUP_ID_LENGTH_MAX = 255;
 
+    private static final List<String> PARTITION_NAMES =
+            IntStream.range(0, CommittedOffsets.PARTITIONS)
+                    .mapToObj(index -> new Partition(OffsetsTopic.NAME, index).storedName())
+                    .toList();
+
     private final CommittedOffsets offsets;
     private final MetadataService metadata;
     private final KafkaTopics topics;
     private final Scheduler scheduler;
     private final ClusterClock clock;
+    private final FailingRequests outcomes;
     private final long shardBytesMax;
     private final Executor thread;
     private volatile boolean isClosed;
@@ -66,6 +77,7 @@ final class Coordinators implements AutoCloseable {
             KafkaTopics topics,
             Scheduler scheduler,
             ClusterClock clock,
+            FailingRequests outcomes,
             Executor thread,
             long shardBytesMax) {
         this.offsets = offsets;
@@ -73,6 +85,7 @@ final class Coordinators implements AutoCloseable {
         this.topics = topics;
         this.scheduler = scheduler;
         this.clock = clock;
+        this.outcomes = outcomes;
         this.shardBytesMax = shardBytesMax;
         this.thread = thread;
         // Sessions and offsets must expire even if no client asks for their groups.
@@ -88,10 +101,14 @@ final class Coordinators implements AutoCloseable {
      * Runs {@code work} on the coordinator's thread. Fails with the exception that Kafka uses if
      * this node cannot answer for the group, or if the client may not use it.
      *
+     * @param api names the request in the health check, if it keeps failing
      * @param mayUse must accept every topic in which the group has committed offsets
      */
     <T> CompletionStage<T> run(
-            String group, Predicate<String> mayUse, Function<Shard, CompletionStage<T>> work) {
+            ApiKeys api,
+            String group,
+            Predicate<String> mayUse,
+            Function<Shard, CompletionStage<T>> work) {
         if (group.length() > GROUP_ID_LENGTH_MAX) {
             return CompletableFuture.failedStage(
                     new InvalidGroupIdException(
@@ -99,6 +116,7 @@ final class Coordinators implements AutoCloseable {
                                     .formatted(GROUP_ID_LENGTH_MAX, group.length())));
         }
         return run(
+                api,
                 CommittedOffsets.partitionOf(group),
                 shard -> {
                     if (!shard.allows(group, mayUse)) {
@@ -110,17 +128,18 @@ final class Coordinators implements AutoCloseable {
                 });
     }
 
-    /** Runs {@code work} for each partition whose open segment this node leads. */
+    /** Runs a ListGroups for each partition whose open segment this node leads. */
     <T> CompletionStage<List<T>> runAll(Function<Shard, CompletionStage<T>> work) {
         return Batches.map(
                 IntStream.range(0, CommittedOffsets.PARTITIONS)
                         .filter(offsets::isLedHere)
                         .boxed()
                         .toList(),
-                index -> run(index, work));
+                index -> run(ApiKeys.LIST_GROUPS, index, work));
     }
 
-    private <T> CompletionStage<T> run(int index, Function<Shard, CompletionStage<T>> work) {
+    private <T> CompletionStage<T> run(
+            ApiKeys api, int index, Function<Shard, CompletionStage<T>> work) {
         // The node that sent the client here may have created the topic a moment ago.
         CompletionStage<Boolean> known =
                 CommittedOffsets.partition(metadata.view(), index).isPresent()
@@ -131,7 +150,38 @@ final class Coordinators implements AutoCloseable {
                         failure -> {
                             throw notLoaded(index, Refusals.of(failure));
                         })
-                .thenCompose(log -> run(log, work));
+                .thenCompose(log -> run(log, work))
+                .whenComplete((result, failure) -> report(api, index, failure));
+    }
+
+    /**
+     * A client is stuck only if the node that should coordinate its group cannot. Any other node
+     * sends it on, and the other errors are part of the group protocol.
+     */
+    private void report(ApiKeys api, int index, @Nullable Throwable failure) {
+        String partition = PARTITION_NAMES.get(index);
+        if (failure == null || !isUnavailable(failure) || !offsets.isLedHere(index)) {
+            outcomes.succeeded(partition, api.name);
+            return;
+        }
+        // A JoinGroup waits for the other members, so the time before a failure does not count.
+        outcomes.failed(
+                partition,
+                api.name,
+                scheduler.nanoTime(),
+                ErrorCode.NO_LEADER,
+                "the group coordinator answers " + Errors.forException(failure));
+    }
+
+    private static boolean isUnavailable(Throwable failure) {
+        return switch (Errors.forException(failure)) {
+            case NOT_COORDINATOR,
+                    COORDINATOR_LOAD_IN_PROGRESS,
+                    COORDINATOR_NOT_AVAILABLE,
+                    UNKNOWN_SERVER_ERROR ->
+                    true;
+            default -> false;
+        };
     }
 
     private ApiException notLoaded(int index, Reply.Err cause) {

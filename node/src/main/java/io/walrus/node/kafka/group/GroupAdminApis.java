@@ -70,6 +70,7 @@ final class GroupAdminApis {
     CompletionStage<DescribeGroupsResponseData> describeClassic(KafkaRequest request) {
         var data = request.data(DescribeGroupsRequestData.class);
         return forEach(
+                        request,
                         data.groups(),
                         OffsetApis.mayInspect(request.rights()),
                         (shard, group) -> {
@@ -95,6 +96,7 @@ final class GroupAdminApis {
     CompletionStage<ConsumerGroupDescribeResponseData> describeConsumer(KafkaRequest request) {
         var data = request.data(ConsumerGroupDescribeRequestData.class);
         return forEach(
+                        request,
                         data.groupIds(),
                         OffsetApis.mayInspect(request.rights()),
                         (shard, group) -> {
@@ -139,6 +141,7 @@ final class GroupAdminApis {
 
     CompletionStage<DeleteGroupsResponseData> delete(KafkaRequest request) {
         return forEach(
+                        request,
                         request.data(DeleteGroupsRequestData.class).groupsNames(),
                         request.rights()::mayAdminister,
                         (shard, group) ->
@@ -161,6 +164,7 @@ final class GroupAdminApis {
     }
 
     private <T> CompletionStage<List<T>> forEach(
+            KafkaRequest request,
             List<String> groups,
             Predicate<String> mayUse,
             BiFunction<Shard, String, CompletionStage<T>> work,
@@ -169,7 +173,11 @@ final class GroupAdminApis {
                 Batches.distinct(groups, group -> group),
                 group ->
                         coordinators
-                                .run(group, mayUse, shard -> work.apply(shard, group))
+                                .run(
+                                        request.body().apiKey(),
+                                        group,
+                                        mayUse,
+                                        shard -> work.apply(shard, group))
                                 .exceptionally(
                                         failure ->
                                                 refusal.apply(

@@ -19,6 +19,7 @@ public final class GroupApis implements AutoCloseable {
                         services.topics(),
                         services.scheduler(),
                         services.plane().survey().clock(),
+                        services.router().outcomes(),
                         services.groupThread(),
                         Runtime.getRuntime().maxMemory() / 16);
         var finder = new CoordinatorFinder(services);

@@ -151,6 +151,7 @@ final class MemberApis {
         var data = request.data(ConsumerGroupHeartbeatRequestData.class);
         return coordinators
                 .run(
+                        request.body().apiKey(),
                         data.groupId(),
                         request.rights()::mayRead,
                         shard -> consumerHeartbeat(shard, request, data))
@@ -186,7 +187,7 @@ final class MemberApis {
             KafkaRequest request, String group, Function<Shard, CompletionStage<T>> work) {
         return group.isEmpty()
                 ? CompletableFuture.failedStage(Errors.INVALID_GROUP_ID.exception())
-                : coordinators.run(group, request.rights()::mayRead, work);
+                : coordinators.run(request.body().apiKey(), group, request.rights()::mayRead, work);
     }
 
     private static void requireRoom(Shard shard, KafkaRequest request, long bytes, boolean isNew) {

@@ -77,6 +77,7 @@ final class OffsetApis {
         return known.thenCompose(
                 isUpToDate ->
                         coordinators.run(
+                                request.body().apiKey(),
                                 data.groupId(),
                                 request.rights()::mayRead,
                                 shard -> commit(shard, request, data)));
@@ -176,6 +177,7 @@ final class OffsetApis {
         CompletionStage<OffsetFetchResponseGroup> found =
                 isUpToDate
                         ? coordinators.run(
+                                request.body().apiKey(),
                                 group.groupId(),
                                 mayInspect(request.rights()),
                                 shard ->
@@ -290,7 +292,10 @@ final class OffsetApis {
         return data.groupId().isEmpty()
                 ? CompletableFuture.failedStage(Errors.INVALID_GROUP_ID.exception())
                 : coordinators.run(
-                        data.groupId(), topic -> true, shard -> delete(shard, request, data));
+                        request.body().apiKey(),
+                        data.groupId(),
+                        topic -> true,
+                        shard -> delete(shard, request, data));
     }
 
     private CompletionStage<OffsetDeleteResponseData> delete(

@@ -70,6 +70,40 @@ final class OffsetApisTest {
     }
 
     @Test
+    void commitsThatKeepFailingAreReportedUntilOneSucceeds() {
+        broker.commit("orders", 0, 5);
+        broker.node.entriesLeft = 0;
+
+        commitForFiveSeconds(commitRequest("orders", 0, 6, ""), Errors.NOT_COORDINATOR);
+
+        assertThat(broker.outcomes.stuck()).singleElement().asString().contains("OffsetCommit");
+        broker.node.entriesLeft = Integer.MAX_VALUE;
+        broker.move();
+        assertThat(broker.commit("orders", 0, 6)).isEqualTo(Errors.NONE);
+        assertThat(broker.outcomes.stuck()).isEmpty();
+    }
+
+    @Test
+    void fencedOrMisdirectedCommitsAreNotReported() {
+        broker.joinAndSync();
+        OffsetCommitRequestData stranger =
+                commitRequest("orders", 0, 6, "").setMemberId("x").setGenerationIdOrMemberEpoch(1);
+        commitForFiveSeconds(stranger, Errors.UNKNOWN_MEMBER_ID);
+        assertThat(broker.outcomes.stuck()).isEmpty();
+
+        broker.node.roll(OneBroker.PARTITION, 2);
+        commitForFiveSeconds(stranger, Errors.NOT_COORDINATOR);
+        assertThat(broker.outcomes.stuck()).isEmpty();
+    }
+
+    private void commitForFiveSeconds(OffsetCommitRequestData request, Errors expected) {
+        for (int second = 0; second <= 5; second++) {
+            broker.node.scheduler.advance(1_000);
+            assertThat(broker.commit(request, 8)).isEqualTo(expected);
+        }
+    }
+
+    @Test
     void topicThatWasCreatedAgainWithoutACoordinatorHasNoOffsets() {
         broker.commit("orders", 0, 5);
         broker.node.roll(OneBroker.PARTITION, 1);

@@ -6,6 +6,7 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.api.ReplyMemory;
+import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
@@ -72,6 +73,8 @@ final class OneBroker implements AutoCloseable {
 
     final OneCoordinator node = new OneCoordinator();
     final ClusterClock clock = new ClusterClock(node.scheduler);
+    final FailingRequests outcomes =
+            new FailingRequests(node.scheduler::nanoTime, TimeUnit.SECONDS.toNanos(5));
     final KafkaTopics topics;
     final Coordinators coordinators;
     final MemberApis members;
@@ -94,6 +97,7 @@ final class OneBroker implements AutoCloseable {
                         topics,
                         node.scheduler,
                         clock,
+                        outcomes,
                         thread,
                         BYTES_MAX);
         members = new MemberApis(coordinators);
@@ -247,6 +251,7 @@ final class OneBroker implements AutoCloseable {
     void pass(long millis) {
         coordinators
                 .run(
+                        ApiKeys.HEARTBEAT,
                         "other",
                         topic -> true,
                         shard -> {
