@@ -29,29 +29,6 @@ final class ScriptedKafkaLossTest {
                     Machine.Backup copy = faults.copyOf(only);
                     faults.replaceDisks(List.of(only));
                     KafkaReader reader = partition.newReader();
-                    for (int polls = 0; polls < 20; polls++) {
-                        script.clients.await(reader.poll());
-                    }
-
-                    faults.putBack(only, copy);
-                    reader.finish();
-
-                    partition.records.check();
-                    partition.check();
-                });
-    }
-
-    @Test
-    void consumerThatStaysAtAMissingSegmentIsReportedByItsNode() {
-        run(
-                (script, partition) -> {
-                    var faults = new LossFaults(script.clients);
-                    Machine only = leader(script, partition);
-                    produceAndRoll(script, partition);
-                    produceAndRoll(script, partition);
-                    Machine.Backup copy = faults.copyOf(only);
-                    faults.replaceDisks(List.of(only));
-                    KafkaReader reader = partition.newReader();
                     for (long end = time.millis() + 12_000; time.millis() < end; ) {
                         script.clients.await(reader.poll());
                     }
@@ -64,6 +41,9 @@ final class ScriptedKafkaLossTest {
 
                     faults.putBack(only, copy);
                     reader.finish();
+
+                    partition.records.check();
+                    partition.check();
                     NodeHealthCheck.awaitHealthy(script.cluster);
                 });
     }
