@@ -32,6 +32,7 @@ import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteGate;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
@@ -297,6 +298,10 @@ public final class DataPlane {
     }
 
     /** The state of the Kafka groups that this node coordinates. */
+    public ClusterClock clock() {
+        return store.clock();
+    }
+
     public CommittedOffsets committedOffsets() {
         return committedOffsets;
     }

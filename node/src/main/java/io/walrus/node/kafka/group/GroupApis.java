@@ -18,7 +18,7 @@ public final class GroupApis implements AutoCloseable {
                         services.metadata(),
                         services.topics(),
                         services.scheduler(),
-                        services.plane().survey().clock(),
+                        services.plane().clock(),
                         services.router().outcomes(),
                         services.groupThread(),
                         Runtime.getRuntime().maxMemory() / 16);
