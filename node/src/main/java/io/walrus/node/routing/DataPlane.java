@@ -297,11 +297,11 @@ public final class DataPlane {
         return groups;
     }
 
-    /** The state of the Kafka groups that this node coordinates. */
     public ClusterClock clock() {
         return store.clock();
     }
 
+    /** The state of the Kafka groups that this node coordinates. */
     public CommittedOffsets committedOffsets() {
         return committedOffsets;
     }
