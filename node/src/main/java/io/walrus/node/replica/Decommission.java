@@ -118,7 +118,7 @@ final class Decommission {
         StoredSegment stored = StoredSegment.of(topic, segment.number());
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Stalls.Work work = stored.track(stalls, Stalls.Kind.COPY, () -> !ended.isDone());
-        var targets = new SealQuorum.Targets(List.of(replica), List.of(), 1);
+        var targets = new SealQuorum.Targets(List.of(replica), List::of, 1);
         return SealQuorum.of(
                         links,
                         stored,

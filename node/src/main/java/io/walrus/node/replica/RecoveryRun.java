@@ -186,7 +186,7 @@ final class RecoveryRun {
         }
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =
-                SealTargets.withSpares(metadata.view(), segment, nodesOf(told), liveNodes.get());
+                SealTargets.withSpares(metadata::view, segment, nodesOf(told), liveNodes);
         return SealQuorum.of(
                         links,
                         stored,

@@ -227,11 +227,15 @@ public final class Replication implements Replicas {
     @Override
     public CompletionStage<List<Replica>> seal(
             StoredSegment segment, SegmentMetadata known, long count, Stalls.Work work) {
+        SealQuorum.Targets targets =
+                SealTargets.withSpares(metadata::view, known, known.replicas(), this::liveWithSelf);
+        return SealQuorum.of(links, segment, known.state(), count, self.nodeId(), targets, work);
+    }
+
+    private Set<Integer> liveWithSelf() {
         var live = new HashSet<Integer>(liveNodes.get());
         live.add(self.nodeId());
-        SealQuorum.Targets targets =
-                SealTargets.withSpares(metadata.view(), known, known.replicas(), live);
-        return SealQuorum.of(links, segment, known.state(), count, self.nodeId(), targets, work);
+        return live;
     }
 
     /** Sends nothing more to anybody; what waits for a replica fails. */

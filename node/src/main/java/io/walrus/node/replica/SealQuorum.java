@@ -12,10 +12,11 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * Has replicas get all entries of a segment and seal it, and collects those that have. Any thread;
@@ -41,10 +42,11 @@ final class SealQuorum {
      * The nodes that are to seal a segment.
      *
      * @param first asked at once; the source is among them
-     * @param spares asked if too few of the first ones seal in time
+     * @param spares asked if too few of the first ones seal in time. They are looked up repeatedly,
+     *     because no node counts as live during an election
      * @param needed how many of them must
      */
-    record Targets(List<Replica> first, List<Replica> spares, int needed) {}
+    record Targets(List<Replica> first, Supplier<List<Replica>> spares, int needed) {}
 
     private final ReplicaLinks links;
     private final StoredSegment segment;
@@ -54,7 +56,7 @@ final class SealQuorum {
     private final SegmentState state;
     private final List<Replica> sealed = new ArrayList<>();
     private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
-    private final AtomicBoolean hasAskedSpares = new AtomicBoolean();
+    private final Set<Replica> askedSpares = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
 
     private SealQuorum(
@@ -112,9 +114,7 @@ final class SealQuorum {
     }
 
     private void askSpares() {
-        if (hasAskedSpares.compareAndSet(false, true)) {
-            targets.spares().forEach(this::ask);
-        }
+        targets.spares().get().stream().filter(askedSpares::add).forEach(this::ask);
     }
 
     private void ask(Replica target) {

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Chooses the nodes that get all entries of a segment when it is sealed. Pure. */
 final class SealTargets {
@@ -31,17 +32,19 @@ final class SealTargets {
 
     /** The targets as {@link #of} chooses them, with all other live members as spares. */
     static SealQuorum.Targets withSpares(
-            ClusterMetadata view,
+            Supplier<ClusterMetadata> views,
             SegmentMetadata segment,
             Collection<Integer> nodes,
-            Set<Integer> live) {
+            Supplier<Set<Integer>> live) {
+        ClusterMetadata view = views.get();
         int needed = Math.min(segment.ackQuorum(), view.nodes().size());
-        List<Replica> first = of(view, nodes, live, needed);
-        return new SealQuorum.Targets(first, spares(view, first, live), needed);
+        List<Replica> first = of(view, nodes, live.get(), needed);
+        return new SealQuorum.Targets(first, () -> spares(views.get(), first, live.get()), needed);
     }
 
     /** The live members that are not among the targets. */
-    static List<Replica> spares(ClusterMetadata view, List<Replica> targets, Set<Integer> live) {
+    private static List<Replica> spares(
+            ClusterMetadata view, List<Replica> targets, Set<Integer> live) {
         return withStores(view, live).stream().filter(one -> !targets.contains(one)).toList();
     }
 

@@ -20,8 +20,33 @@ import org.junit.jupiter.api.Test;
 
 /** A segment is sealed although one of its two replicas cannot store it. */
 final class SealQuorumTest {
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private Set<Integer> live = Set.of(1, 2, 3);
+
     @Test
     void spareNodeReplacesALiveReplicaWithAFullDisk() {
+        CompletionStage<List<Replica>> holders = seal();
+        scheduler.advance(3_000);
+
+        assertThat(holders)
+                .isCompletedWithValue(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
+    }
+
+    @Test
+    void nodeThatBecomesLiveDuringTheSealIsASpareToo() {
+        live = Set.of(1);
+        CompletionStage<List<Replica>> holders = seal();
+        scheduler.advance(3_000);
+        assertThat(holders).isNotDone();
+
+        live = Set.of(1, 2, 3);
+        scheduler.advance(1_000);
+
+        assertThat(holders)
+                .isCompletedWithValue(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
+    }
+
+    private CompletionStage<List<Replica>> seal() {
         var metadata = new FakeMetadata();
         metadata.apply(new MetadataCommand.FoundCluster("cluster", 2, 2));
         for (int id = 1; id <= 3; id++) {
@@ -35,27 +60,15 @@ final class SealQuorumTest {
                 new MetadataCommand.CreateTopic(
                         "events", new MetadataCommand.Placement(1, List.of(1, 2))));
         StoredSegment segment = StoredSegment.of(metadata.view().topic("events").orElseThrow(), 1);
-        var scheduler = new ManualScheduler();
         var links = new ReplicaLinks(1, metadata, scheduler, others, others);
         links.answerHere((copy, answer) -> answer.accept(Reply.ok()));
-        Set<Integer> live = Set.of(1, 2, 3);
-        List<Replica> targets = SealTargets.of(metadata.view(), List.of(1, 2), live, 2);
-        List<Replica> spares = SealTargets.spares(metadata.view(), targets, live);
-
+        SealQuorum.Targets targets =
+                SealTargets.withSpares(
+                        metadata::view,
+                        segment.knownIn(metadata.view()).orElseThrow(),
+                        List.of(1, 2),
+                        () -> live);
         Stalls.Work work = segment.track(new Stalls(scheduler), Stalls.Kind.SEAL, () -> true);
-
-        CompletionStage<List<Replica>> holders =
-                SealQuorum.of(
-                        links,
-                        segment,
-                        SegmentState.OPEN,
-                        5,
-                        1,
-                        new SealQuorum.Targets(targets, spares, 2),
-                        work);
-        scheduler.advance(3_000);
-
-        assertThat(holders)
-                .isCompletedWithValue(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
+        return SealQuorum.of(links, segment, SegmentState.OPEN, 5, 1, targets, work);
     }
 }
