@@ -39,7 +39,7 @@ class ClientDependencyRulesTest {
                     .resideInAnyPackage("java..", "io.walrus.protocol..", "io.vertx.core.buffer..");
 
     @ArchTest
-    static final ArchRule onlyThreeClassesUseInternalsOfVertx =
+    static final ArchRule onlyListedClassesUseInternalsOfVertx =
             noClasses()
                     .that()
                     .resideInAPackage("io.walrus..")
@@ -49,6 +49,8 @@ class ClientDependencyRulesTest {
                     .doNotHaveSimpleName("Contexts")
                     .and()
                     .doNotHaveSimpleName("CallerContext")
+                    .and()
+                    .doNotHaveSimpleName("HostLookups")
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(

@@ -14,6 +14,7 @@ import io.walrus.wal.WalStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -309,6 +310,10 @@ public final class WalrusNode {
 
     NodeMemory memory() {
         return wiring.memory();
+    }
+
+    Set<Integer> liveNodes() {
+        return wiring.metadata().liveNodes();
     }
 
     /** What the cluster agrees on, as this node sees it. */

@@ -32,7 +32,7 @@ class ConsolePageTest {
             client.ask("PUT events third");
             await().until(() -> client.ask("STATE events").contains("\"current_segment\":2"));
             String page = browser.render(origin(node) + "/?still&topic=events&segment=1&offset=0");
-            assertThat(page).contains("Node 1 is ready; it is a cluster of one; 1 topic.");
+            assertThat(page).contains("The cluster is healthy.");
             assertThat(page)
                     .contains("<title>events · Walrus</title>")
                     .doesNotContain("<img src=\"x\"");

@@ -1,11 +1,14 @@
 package io.walrus.node;
 
+import static org.awaitility.Awaitility.await;
+
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,6 +37,12 @@ final class ThreeNodes implements AutoCloseable {
                     LocalCluster.create(three.vertx, dir, 3, 0, soon.andThen(change));
             NodeFixture.await(cluster.start());
             three.nodes.addAll(cluster.nodes());
+            // Until then, a new segment would lack a replica and be rolled over soon after.
+            await().pollInterval(Duration.ofMillis(10))
+                    .until(
+                            () ->
+                                    three.nodes.stream()
+                                            .allMatch(node -> node.liveNodes().size() == 3));
             return three;
         } catch (IOException refused) {
             three.close();

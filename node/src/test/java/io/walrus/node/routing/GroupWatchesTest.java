@@ -95,7 +95,11 @@ class GroupWatchesTest {
                         boolean isWait = request instanceof Command.Wait;
                         probes.addAndGet(isWait ? 1 : 0);
                         Buffer out = Buffer.buffer();
-                        ReplyWriter.append(out, isWait && !isUpgraded ? Reply.empty() : Reply.ok());
+                        ReplyWriter.append(
+                                out,
+                                isWait && !isUpgraded
+                                        ? Reply.empty()
+                                        : OneRouter.replyOfNodeTwo(request));
                         socket.write(out);
                     }
                 });

@@ -135,7 +135,9 @@ class MonitorTest {
                                                 .forEach(
                                                         request ->
                                                                 ReplyWriter.append(
-                                                                        replies, Reply.ok()));
+                                                                        replies,
+                                                                        OneRouter.replyOfNodeTwo(
+                                                                                request)));
                                         socket.write(replies);
                                     });
                         });

@@ -16,6 +16,9 @@ import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -57,6 +60,11 @@ final class OneRouter implements AutoCloseable {
                         new NodeMemory(256 << 20, 1 << 20));
         router = plane.router();
         maintenance = plane.maintenance();
+    }
+
+    /** What an obliging node 2 answers, including the check of each new connection. */
+    static Reply replyOfNodeTwo(Request request) {
+        return request instanceof Command.Hello ? new Reply.Json("{\"node\":2}") : Reply.ok();
     }
 
     private static Scheduler withClock(LongSupplier clockNanos) {
