@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -193,6 +194,9 @@ public final class RealDisk implements Disk {
      */
     @Override
     public long availableBytes(Path dir) throws IOException {
+        if (!dir.getFileSystem().equals(FileSystems.getDefault())) {
+            return Files.getFileStore(dir).getUsableSpace();
+        }
         File file = dir.toFile();
         long usable = file.getUsableSpace();
         if (usable > 0 || file.getTotalSpace() > 0) {

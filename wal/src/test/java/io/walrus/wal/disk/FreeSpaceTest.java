@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -15,6 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class FreeSpaceTest {
 
     private final Disk disk = new RealDisk();
+
+    @Test
+    void directoryOfAnotherFileSystemProviderHasFreeSpace() throws IOException {
+        try (FileSystem memory = WindowsDisks.jimfs()) {
+            assertThat(disk.availableBytes(memory.getPath("").toAbsolutePath())).isPositive();
+        }
+    }
 
     @Test
     void reportsTheSpaceOfTheFileSystem(@TempDir Path dir) throws IOException {
