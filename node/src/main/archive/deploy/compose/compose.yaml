@@ -21,7 +21,7 @@ x-node: &node
       - CMD
       - bash
       - -c
-      - exec 3<>/dev/tcp/127.0.0.1/9100 && printf 'GET /health/ready HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
+      - exec 3<>/dev/tcp/127.0.0.1/8180 && printf 'GET /health/ready HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
     interval: 5s
     timeout: 3s
     start_period: 5m
@@ -35,7 +35,7 @@ x-environment: &environment
   WALRUS_CLIENT_HOST: 0.0.0.0
   WALRUS_RAFT_HOST: 0.0.0.0
   WALRUS_HTTP_HOST: 0.0.0.0
-  WALRUS_HTTP_PORT: "9100"
+  WALRUS_HTTP_PORT: "8180"
   WALRUS_KAFKA_PORT: "9092"
 
 # WALRUS_KAFKA_ADVERTISE is set for Kafka clients on the host. For clients in other containers, use walrus1:9092 and so on.
@@ -47,8 +47,8 @@ services:
       WALRUS_NODE_ID: "1"
       WALRUS_RAFT_ADVERTISE_HOST: walrus1
       WALRUS_CLIENT_ADVERTISE: walrus1:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9092
-    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9092:9092", "127.0.0.1:9100:9100"]
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19092
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:19092:9092", "127.0.0.1:8180:8180"]
     volumes: ["data1:/data"]
 
   walrus2:
@@ -58,8 +58,8 @@ services:
       WALRUS_NODE_ID: "2"
       WALRUS_RAFT_ADVERTISE_HOST: walrus2
       WALRUS_CLIENT_ADVERTISE: walrus2:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9093
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9093:9092", "127.0.0.1:9101:9100"]
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19093
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:19093:9092", "127.0.0.1:8181:8180"]
     volumes: ["data2:/data"]
 
   walrus3:
@@ -69,8 +69,8 @@ services:
       WALRUS_NODE_ID: "3"
       WALRUS_RAFT_ADVERTISE_HOST: walrus3
       WALRUS_CLIENT_ADVERTISE: walrus3:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:9094
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9094:9092", "127.0.0.1:9102:9100"]
+      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19094
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:19094:9092", "127.0.0.1:8182:8180"]
     volumes: ["data3:/data"]
 
 volumes:

@@ -21,7 +21,7 @@ spec:
     - {name: client, port: 8080}
     - {name: raft, port: 6000}
     - {name: kafka, port: 9092}
-    - {name: http, port: 9100}
+    - {name: http, port: 8180}
 ---
 # The address for clients. It leads only to nodes that are ready.
 apiVersion: v1
@@ -34,7 +34,7 @@ spec:
   ports:
     - {name: client, port: 8080}
     - {name: kafka, port: 9092}
-    - {name: console, port: 9100}
+    - {name: console, port: 8180}
 ---
 # A segment has three replicas and needs two of them, however many nodes the cluster has.
 apiVersion: policy/v1
@@ -66,7 +66,7 @@ spec:
       labels: {app.kubernetes.io/name: walrus}
       annotations:
         prometheus.io/scrape: "true"
-        prometheus.io/port: "9100"
+        prometheus.io/port: "8180"
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -116,7 +116,7 @@ spec:
             - {name: WALRUS_CLIENT_HOST, value: 0.0.0.0}
             - {name: WALRUS_RAFT_HOST, value: 0.0.0.0}
             - {name: WALRUS_HTTP_HOST, value: 0.0.0.0}
-            - {name: WALRUS_HTTP_PORT, value: "9100"}
+            - {name: WALRUS_HTTP_PORT, value: "8180"}
             - {name: WALRUS_KAFKA_PORT, value: "9092"}
             - {name: WALRUS_RAFT_ADVERTISE_HOST, value: "$(POD_NAME).$(DOMAIN)"}
             - {name: WALRUS_CLIENT_ADVERTISE, value: "$(POD_NAME).$(DOMAIN):8080"}
@@ -130,7 +130,7 @@ spec:
             - {name: client, containerPort: 8080}
             - {name: raft, containerPort: 6000}
             - {name: kafka, containerPort: 9092}
-            - {name: http, containerPort: 9100}
+            - {name: http, containerPort: 8180}
           # The HTTP port opens when the log has been recovered, which may take up to 30 minutes. This probe does not
           # use /health/ready, because restarting a node that waits for a majority does not help.
           startupProbe:

@@ -9,7 +9,7 @@ scrape_configs:
   - job_name: walrus
     # These are the ports that the Compose file publishes.
     static_configs:
-      - targets: ["127.0.0.1:9100", "127.0.0.1:9101", "127.0.0.1:9102"]
+      - targets: ["127.0.0.1:8180", "127.0.0.1:8181", "127.0.0.1:8182"]
     # If the nodes use tokens, Prometheus needs one with the read right on *.
     # authorization:
     #   credentials_file: /etc/prometheus/walrus.token

@@ -92,7 +92,7 @@ final class DevCommand implements Callable<Integer> {
             names = "--kafka-port",
             paramLabel = "PORT",
             description =
-                    "Kafka port of node 1, usually 9092; nodes 2 and 3 use the next two ports. 0"
+                    "Kafka port of node 1, such as 19092; nodes 2 and 3 use the next two ports. 0"
                             + " picks free ports (default: none).")
     private int kafkaPort = NodeOptions.NO_PORT;
 
