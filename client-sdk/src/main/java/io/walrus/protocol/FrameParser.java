@@ -30,6 +30,12 @@ public final class FrameParser {
      */
     public static final int MARGIN_BYTES = 32 << 10;
 
+    /**
+     * The size of the largest record that a node stores whatever its frame limit is. Such a record
+     * arrives from a Kafka producer, and a node widens the margin so that it can be copied.
+     */
+    public static final int RECORD_BYTES_MAX = 16 << 20;
+
     /** The bit in the length of a request that asks for the {@linkplain #MARGIN_BYTES margin}. */
     static final long MARGIN_FLAG = 1L << 31;
 
@@ -45,6 +51,7 @@ public final class FrameParser {
 
     private final boolean hasMargin;
     private int frameBytesMax;
+    private int marginBytes = MARGIN_BYTES;
     private Buffer pending;
     private boolean refused;
 
@@ -109,6 +116,16 @@ public final class FrameParser {
         frameBytesMax = Math.max(frameBytesMax, newFrameBytesMax);
     }
 
+    /** Sets by how much a request that asks for the margin may exceed the limit. */
+    void setMargin(int newMarginBytes) {
+        marginBytes = newMarginBytes;
+    }
+
+    /** Returns the margin that a request with a record of this size needs beyond a frame limit. */
+    public static int marginFor(int recordBytes, int frameBytesMax) {
+        return Math.max(0, recordBytes - frameBytesMax) + MARGIN_BYTES;
+    }
+
     /** Returns the number of buffered bytes of an incomplete frame, or 0 between frames. */
     public int pendingBytes() {
         return pending == null ? 0 : pending.length();
@@ -167,7 +184,7 @@ public final class FrameParser {
                         && 1 <= unflagged
                         && unflagged <= FRAME_BYTES_MAX_CEILING + MARGIN_BYTES;
         long length = usesMargin ? unflagged : announced;
-        int limit = usesMargin ? frameBytesMax + MARGIN_BYTES : frameBytesMax;
+        int limit = usesMargin ? frameBytesMax + marginBytes : frameBytesMax;
         if (1 <= length && length <= limit) {
             return true;
         }

@@ -39,6 +39,12 @@ public final class RecordFormat {
     /** The flag of a record whose value is null. */
     public static final int NULL_VALUE = 16;
 
+    /**
+     * The maximum number of headers of a new record, which is more than fit into 1 MiB. A decoded
+     * header takes about fifty times the memory of an empty encoded one.
+     */
+    public static final int HEADERS_MAX = 1 << 19;
+
     private static final int ALL_FLAGS = 31;
 
     private RecordFormat() {}
@@ -75,13 +81,21 @@ public final class RecordFormat {
      * @throws IllegalArgumentException if the bytes are not a record
      */
     public static TopicRecord decode(Buffer encoded) {
+        return decode(encoded, Integer.MAX_VALUE);
+    }
+
+    static TopicRecord decode(Buffer encoded, int headersMax) {
         var in = new Reader(encoded);
         int flags = in.flags();
         long timestamp = (flags & TIMESTAMP) == 0 ? TopicRecord.NO_TIME : in.time();
         long notBefore = (flags & NOT_BEFORE) == 0 ? TopicRecord.NO_TIME : in.time();
         Buffer key = (flags & KEY) == 0 ? null : in.bytes(in.varint());
         var headers = new ArrayList<Header>();
-        for (int left = (flags & HEADERS) == 0 ? 0 : in.varint(); left > 0; left--) {
+        int count = (flags & HEADERS) == 0 ? 0 : in.varint();
+        if (count > headersMax) {
+            throw malformed("expected at most " + headersMax + " headers, found " + count);
+        }
+        for (int left = count; left > 0; left--) {
             String name = in.bytes(in.varint()).toString(StandardCharsets.UTF_8);
             int length = in.varint();
             headers.add(new Header(name, length == 0 ? null : in.bytes(length - 1)));

@@ -7,8 +7,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The limits of a topic's settings. Settings are named strings, such as Kafka's topic configs, that
- * the metadata stores without interpreting them.
+ * The limits of a topic's settings, and the meaning of those that nodes act on. Settings are named
+ * strings, such as Kafka's topic configs, that the metadata stores without interpreting them.
  */
 public final class TopicSettings {
 
@@ -17,6 +17,19 @@ public final class TopicSettings {
 
     /** The maximum total length of all names and values. */
     public static final int CHARACTERS_MAX = 4_096;
+
+    public static final String CLEANUP_POLICY = "cleanup.policy";
+    public static final String MESSAGE_BYTES_MAX = "max.message.bytes";
+    public static final String TIMESTAMP_TYPE = "message.timestamp.type";
+    public static final String TIMESTAMP_BEFORE_MILLIS_MAX = "message.timestamp.before.max.ms";
+    public static final String TIMESTAMP_AFTER_MILLIS_MAX = "message.timestamp.after.max.ms";
+    public static final String IN_SYNC_REPLICAS_MIN = "min.insync.replicas";
+    public static final String SEGMENT_BYTES = "segment.bytes";
+    public static final String SEGMENT_MILLIS = "segment.ms";
+    public static final String SEGMENT_JITTER_MILLIS = "segment.jitter.ms";
+
+    /** Kafka's default: a record may be dated up to an hour after its append. */
+    public static final long TIMESTAMP_AFTER_MILLIS_DEFAULT = 3_600_000;
 
     static final String RULE =
             "at most " + COUNT_MAX + " settings with " + CHARACTERS_MAX + " characters in total";
@@ -37,6 +50,31 @@ public final class TopicSettings {
         return settings.isEmpty()
                 ? Collections.emptySortedMap()
                 : Collections.unmodifiableSortedMap(new TreeMap<>(Map.copyOf(settings)));
+    }
+
+    /** Returns a setting that is a whole number, or the default if it is not set to one. */
+    public static long number(Map<String, String> settings, String name, long byDefault) {
+        String text = settings.get(name);
+        try {
+            return text == null ? byDefault : Long.parseLong(text.strip());
+        } catch (NumberFormatException notANumber) {
+            return byDefault;
+        }
+    }
+
+    /** Returns whether the cleanup policy asks for compaction. */
+    public static boolean isCompacted(Map<String, String> settings) {
+        return settings.getOrDefault(CLEANUP_POLICY, "").contains("compact");
+    }
+
+    /** Returns whether records are dated with the time of their append. */
+    public static boolean usesAppendTime(Map<String, String> settings) {
+        return "LogAppendTime".equals(settings.get(TIMESTAMP_TYPE));
+    }
+
+    /** Returns how far a record's timestamp may be ahead of the time of its append. */
+    public static long timestampAfterMillisMax(Map<String, String> settings) {
+        return number(settings, TIMESTAMP_AFTER_MILLIS_MAX, TIMESTAMP_AFTER_MILLIS_DEFAULT);
     }
 
     /** Describes the size of the settings if they exceed a limit. */

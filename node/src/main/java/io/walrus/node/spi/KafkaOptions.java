@@ -18,4 +18,13 @@ public record KafkaOptions(
         boolean createsTopics,
         int partitions,
         int topicsMax,
-        long segmentBytesMax) {}
+        long segmentBytesMax) {
+
+    /** Kafka counts the offset and the length in front of a batch. */
+    private static final int BATCH_PREFIX_BYTES = 12;
+
+    /** The default of {@code max.message.bytes}. It is Kafka's, unless the frame limit was set. */
+    public int messageBytesDefault() {
+        return connections.frameBytesMax() + BATCH_PREFIX_BYTES;
+    }
+}

@@ -1,5 +1,6 @@
 package io.walrus.node.task;
 
+import io.walrus.protocol.FrameParser;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -130,6 +131,14 @@ public final class NodeMemory {
         budgets.forEach((use, budget) -> found.put(use, bytesOf.applyAsLong(budget)));
         found.values().removeIf(bytes -> bytes == 0);
         return found;
+    }
+
+    /**
+     * The size of the largest record, or batch of records, that this node takes beyond its frame
+     * limit. It must fit into the share for requests.
+     */
+    public int recordBytesMax() {
+        return (int) Math.min(FrameParser.RECORD_BYTES_MAX, budget(Use.REQUESTS).limitBytes());
     }
 
     /** The size to expect of an entry that has not been read yet. */

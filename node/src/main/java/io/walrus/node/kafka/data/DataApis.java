@@ -39,7 +39,7 @@ public final class DataApis {
                         4,
                         17,
                         request -> new Fetch(services, reads, request).start()),
-                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 6, offsets::listOffsets),
+                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 7, offsets::listOffsets),
                 KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
                 KafkaApi.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, this::initProducerId));
     }

@@ -153,7 +153,7 @@ final class Decompression {
 
     private static RecordTooLargeException tooLarge(int bytesMax) {
         return new RecordTooLargeException(
-                "the batch has more than %d bytes once it is decompressed; lower the producer's batch size"
+                "the batch has more than %d bytes once it is decompressed; send smaller batches or records"
                         .formatted(bytesMax));
     }
 }

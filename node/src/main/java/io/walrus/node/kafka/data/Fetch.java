@@ -65,6 +65,12 @@ final class Fetch {
     private long checkMillis = CHECK_MILLIS;
     private int replyBytes;
 
+    /** What the current round has reserved. */
+    private long roundBytes;
+
+    /** The size of a first record that a round could not take, and that the next one reserves. */
+    private int oversizedBytes;
+
     Fetch(KafkaServices services, FetchReads reads, KafkaRequest request) {
         this.services = services;
         this.request = request;
@@ -116,7 +122,9 @@ final class Fetch {
                         fetches.stream().mapToLong(PartitionFetch::bytesMax).sum());
         long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
         int bytesMax = (int) Math.max(0, Math.min(wanted, available));
-        long needed = Math.max(bytesMax, services.memory().entryBytesMax());
+        long needed =
+                Math.max(Math.max(bytesMax, oversizedBytes), services.memory().entryBytesMax());
+        roundBytes = needed;
         if (reserved.tryAdd(needed)) {
             read(bytesMax);
         } else if (replyBytes > 0) {
@@ -139,13 +147,23 @@ final class Fetch {
             all =
                     all.thenCompose(
                             before -> {
+                                if (oversizedBytes > roundBytes) {
+                                    return CompletableFuture.completedStage(null);
+                                }
                                 int bytesBefore = fetch.bytes();
                                 return fetch.read(
                                                 partitions,
                                                 request.rights(),
                                                 Math.max(0, bytesMax - replyBytes),
-                                                replyBytes == 0)
-                                        .thenRun(() -> replyBytes += fetch.bytes() - bytesBefore);
+                                                replyBytes == 0 ? roundBytes : 0)
+                                        .thenRun(
+                                                () -> {
+                                                    replyBytes += fetch.bytes() - bytesBefore;
+                                                    oversizedBytes =
+                                                            Math.max(
+                                                                    oversizedBytes,
+                                                                    fetch.oversizedBytes());
+                                                });
                             });
         }
         endRound(all, this::replyOrWait);
@@ -163,6 +181,11 @@ final class Fetch {
     }
 
     private void replyOrWait() {
+        if (oversizedBytes > roundBytes) {
+            reserved.resize(0);
+            request.eventLoop().execute(this::round);
+            return;
+        }
         long millisLeft =
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
         if (replyBytes >= data.minBytes()

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -91,7 +92,7 @@ final class FetchReads {
         }
         ahead.memory().add(range.bytesMax());
         FetchedRecords records = emptyAt(topicOffset);
-        records.limit(range.bytesMax(), false, range.end());
+        records.limit(range.bytesMax(), 0, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
         CompletableFuture.completedStage(records)
                 .thenCompose(empty -> fill(range, empty))
@@ -119,7 +120,10 @@ final class FetchReads {
                 continue;
             }
             long from = next;
-            records.startBatch(from, Brokers.leaderEpoch(segment));
+            records.startBatch(
+                    from,
+                    Brokers.leaderEpoch(segment),
+                    TopicSettings.usesAppendTime(range.partition().settings()));
             return reads.readInto(
                             range.partition(), place, range.bytesMax() - records.bytes(), records)
                     .thenCompose(

@@ -23,10 +23,13 @@ final class FetchedRecords implements RecordSink {
     private long nextOffset;
     private long endOffset;
     private int bytesMax;
-    private boolean takesOversized;
+    private long firstBytesMax;
+    private int oversizedBytes;
     private boolean isFull;
 
     private int epoch;
+    private boolean usesAppendTime;
+    private TimestampType batchType = TimestampType.CREATE_TIME;
     private int batchStart;
     private int batchCount;
     private long baseTimestamp;
@@ -45,18 +48,23 @@ final class FetchedRecords implements RecordSink {
     /**
      * Sets how many bytes the batches may have in total.
      *
-     * @param takesOversized whether a first record is taken even if it is larger
+     * @param firstBytesMax the memory for a first record that is larger, or 0 if none is wanted
      * @param endOffset the end of the partition
      */
-    void limit(int bytesMax, boolean takesOversized, long endOffset) {
+    void limit(int bytesMax, long firstBytesMax, long endOffset) {
         this.endOffset = endOffset;
         this.bytesMax = bytesMax;
-        this.takesOversized = takesOversized;
+        this.firstBytesMax = firstBytesMax;
     }
 
-    /** Starts a batch for the entries of one segment, from the given topic offset on. */
-    void startBatch(long topicOffset, int leaderEpoch) {
+    /**
+     * Starts a batch for the entries of one segment, from the given topic offset on.
+     *
+     * @param isLogAppendTime whether that is the type of a record without a producer's timestamp
+     */
+    void startBatch(long topicOffset, int leaderEpoch, boolean isLogAppendTime) {
         endBatch();
+        usesAppendTime = isLogAppendTime;
         nextOffset = topicOffset;
         epoch = leaderEpoch;
     }
@@ -72,6 +80,11 @@ final class FetchedRecords implements RecordSink {
     /** Whether an entry was refused because it did not fit. */
     boolean isFull() {
         return isFull;
+    }
+
+    /** The memory that a first record needs if it was refused for lack of that, or else 0. */
+    int oversizedBytes() {
+        return oversizedBytes;
     }
 
     /** A fetch is charged for its bytes, so it must not keep a much larger buffer on the heap. */
@@ -97,10 +110,17 @@ final class FetchedRecords implements RecordSink {
         entry = bytes;
         at = start;
         int flags = isRecord ? bytes.get(at++) : 0;
+        long negative = isRecord ? NegativeTimestamps.read(bytes, start) : NegativeTimestamps.NONE;
+        boolean hasOwnTime = negative < 0 || (flags & RecordFormat.TIMESTAMP) != 0;
         long timestamp =
-                (flags & RecordFormat.TIMESTAMP) == 0
-                        ? appendedMillis
-                        : RecordFormat.timeAt(bytes, at);
+                negative < 0
+                        ? negative
+                        : hasOwnTime ? RecordFormat.timeAt(bytes, at) : appendedMillis;
+        endBatchUnlessItSuits(
+                timestamp,
+                usesAppendTime && !hasOwnTime
+                        ? TimestampType.LOG_APPEND_TIME
+                        : TimestampType.CREATE_TIME);
         at +=
                 Integer.bitCount(flags & (RecordFormat.TIMESTAMP | RecordFormat.NOT_BEFORE))
                         * Long.BYTES;
@@ -108,12 +128,16 @@ final class FetchedRecords implements RecordSink {
         int keyAt = at;
         at += Math.max(0, keyLength);
         int headerCount = (flags & RecordFormat.HEADERS) == 0 ? 0 : varint();
+        if (negative < 0) {
+            measureHeaders(1);
+            headerCount--;
+        }
         int headersAt = at;
         int headerBytes = measureHeaders(headerCount);
         int valueAt = at;
         int valueLength = (flags & RecordFormat.NULL_VALUE) == 0 ? bytes.limit() - valueAt : -1;
 
-        long timestampDelta = batchCount == 0 ? 0 : timestamp - baseTimestamp;
+        long timestampDelta = timestamp - (batchCount == 0 ? baseOf(timestamp) : baseTimestamp);
         int bodyBytes =
                 1
                         + ByteUtils.sizeOfVarlong(timestampDelta)
@@ -140,12 +164,35 @@ final class FetchedRecords implements RecordSink {
         return true;
     }
 
+    /**
+     * All records of a batch with the time of the append have the same one. The timestamp -1 is no
+     * base for others, because some clients read it as none.
+     */
+    private void endBatchUnlessItSuits(long timestamp, TimestampType type) {
+        boolean allowsDelta =
+                type == TimestampType.CREATE_TIME && timestamp >= 0 && baseTimestamp >= 0;
+        if (type != batchType || (baseOf(timestamp) != baseTimestamp && !allowsDelta)) {
+            endBatch();
+            batchType = type;
+        }
+    }
+
+    /** A batch cannot start before 1970, but the deltas of its records may be negative. */
+    private static long baseOf(long timestamp) {
+        return timestamp < RecordBatch.NO_TIMESTAMP ? 0 : timestamp;
+    }
+
     private boolean makeRoom(int recordBytes, long timestamp) {
         int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
         if (nextOffset >= endOffset) {
             return false;
         }
-        if (needed > bytesMax - out.position() && !(takesOversized && out.position() == 0)) {
+        boolean isFirst = firstBytesMax > 0 && out.position() == 0;
+        if (isFirst && needed > firstBytesMax) {
+            oversizedBytes = needed;
+            return false;
+        }
+        if (!isFirst && needed > bytesMax - out.position()) {
             isFull = true;
             return false;
         }
@@ -165,8 +212,8 @@ final class FetchedRecords implements RecordSink {
         if (batchCount == 0) {
             batchStart = out.position();
             out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-            baseTimestamp = timestamp;
-            maxTimestamp = timestamp;
+            baseTimestamp = baseOf(timestamp);
+            maxTimestamp = RecordBatch.NO_TIMESTAMP;
         }
         return true;
     }
@@ -183,7 +230,7 @@ final class FetchedRecords implements RecordSink {
                 size,
                 RecordBatch.CURRENT_MAGIC_VALUE,
                 CompressionType.NONE,
-                TimestampType.CREATE_TIME,
+                batchType,
                 baseTimestamp,
                 maxTimestamp,
                 RecordBatch.NO_PRODUCER_ID,

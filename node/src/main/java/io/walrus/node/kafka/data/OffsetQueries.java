@@ -30,6 +30,9 @@ final class OffsetQueries {
     /** The first version of ListOffsets whose reply has an epoch. */
     private static final int VERSION_WITH_EPOCH = 4;
 
+    /** The first version that can ask for the maximum timestamp. */
+    private static final int VERSION_WITH_MAX = 7;
+
     private final KafkaServices services;
     private final RecordReads reads;
     private final TimestampSearch search;
@@ -95,6 +98,10 @@ final class OffsetQueries {
         if (time == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
             return CompletableFuture.completedStage(
                     bound(TopicOffsets.startOf(partition), partition.firstSegment()));
+        }
+        if (time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX) {
+            return reads.endOf(partitions.view(), partition)
+                    .thenCompose(end -> search.findLatest(partition, end, request));
         }
         if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP) {
             throw Errors.UNSUPPORTED_VERSION.exception();

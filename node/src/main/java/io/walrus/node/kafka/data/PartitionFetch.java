@@ -66,6 +66,10 @@ final class PartitionFetch {
         return records.bytes();
     }
 
+    int oversizedBytes() {
+        return records.oversizedBytes();
+    }
+
     int bytesMax() {
         return Math.max(0, wanted.partitionMaxBytes());
     }
@@ -84,10 +88,10 @@ final class PartitionFetch {
      * Reads what is available. The stage never fails.
      *
      * @param moreBytesMax what the reply as a whole can still take
-     * @param isFirst whether the reply has no records yet, and so takes one of any size
+     * @param firstBytesMax the memory for a record beyond the limits, or 0 if the reply has records
      */
     CompletionStage<Void> read(
-            Partitions partitions, KafkaRights rights, int moreBytesMax, boolean isFirst) {
+            Partitions partitions, KafkaRights rights, int moreBytesMax, long firstBytesMax) {
         try {
             TopicMetadata partition = find(partitions, rights);
             int bytesMax = Math.min(bytesMax(), records.bytes() + moreBytesMax);
@@ -96,7 +100,8 @@ final class PartitionFetch {
                             end -> {
                                 requireInRange(partition, end);
                                 return read(
-                                        new FetchReads.Range(partition, end, bytesMax), isFirst);
+                                        new FetchReads.Range(partition, end, bytesMax),
+                                        firstBytesMax);
                             })
                     .handle((done, failure) -> endRead(partition, failure));
         } catch (ApiException refused) {
@@ -147,13 +152,13 @@ final class PartitionFetch {
         }
     }
 
-    private CompletionStage<Void> read(FetchReads.Range available, boolean isFirst) {
+    private CompletionStage<Void> read(FetchReads.Range available, long firstBytesMax) {
         range = available;
         return reads.orPrepared(available, records)
                 .thenCompose(
                         start -> {
                             records = start;
-                            records.limit(available.bytesMax(), isFirst, available.end());
+                            records.limit(available.bytesMax(), firstBytesMax, available.end());
                             return reads.fill(available, records);
                         });
     }

@@ -20,9 +20,6 @@ import org.apache.kafka.common.protocol.Errors;
 /** The partitions of one request in one view of the metadata, and whether this node serves them. */
 final class Partitions {
 
-    /** Kafka's default: a record may be dated up to an hour after its append. */
-    private static final long TIMESTAMP_AFTER_MILLIS_DEFAULT = 3_600_000;
-
     private final ClusterMetadata view;
     private final List<Node> brokers;
     private final int nodeId;
@@ -90,15 +87,6 @@ final class Partitions {
     private Optional<Leader> leader(TopicMetadata partition) {
         return Brokers.leader(brokers, partition)
                 .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
-    }
-
-    /** How far a record's timestamp may be ahead of the time of its append. */
-    static long timestampAfterMillisMax(TopicMetadata partition) {
-        String configured = partition.settings().get("message.timestamp.after.max.ms");
-        // Halved, so that adding it to the current time cannot overflow.
-        return configured == null
-                ? TIMESTAMP_AFTER_MILLIS_DEFAULT
-                : Math.min(Long.parseLong(configured.strip()), Long.MAX_VALUE / 2);
     }
 
     /** The error for a failed read; consumers throw on any code that Kafka would not send. */

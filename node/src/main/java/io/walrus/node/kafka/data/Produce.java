@@ -3,6 +3,7 @@ package io.walrus.node.kafka.data;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.KafkaReply;
@@ -53,12 +54,6 @@ import org.jspecify.annotations.Nullable;
  * of requests that are all waiting.
  */
 final class Produce {
-
-    /** The most memory that the batches of one request may need once they are converted. */
-    private static final int REQUEST_BYTES_MAX = 64 << 20;
-
-    /** The same for one batch. */
-    private static final int BATCH_BYTES_MAX = 16 << 20;
 
     /** The first version whose reply can name the current leader. */
     private static final int VERSION_WITH_LEADERS = 10;
@@ -124,7 +119,9 @@ final class Produce {
     private boolean tryStart(Unstarted next) {
         TopicMetadata partition = partitionOf(next);
         MemoryRecords records = ProducedBatch.orCorrupt(() -> recordsOf(next, partition));
-        var batch = ProducedBatch.Measured.of(records, rulesOf(partition), decompression);
+        var batch =
+                ProducedBatch.Measured.of(
+                        records, BatchRules.of(partition, services), decompression);
         NodeMemory memory = services.memory();
         // A connection with much in flight must not fill the share of the small ones.
         boolean isSmall =
@@ -164,7 +161,12 @@ final class Produce {
     /** Anything but a refusal fails the request, once its other appends have ended. */
     private void refuse(Unstarted batch, Throwable thrown) {
         OutOfMemory.check(thrown);
-        if (thrown instanceof ApiException refused) {
+        if (thrown instanceof BatchRules.InvalidRecords invalid) {
+            fail(
+                    batch.result().setRecordErrors(invalid.records),
+                    invalid.error,
+                    invalid.getMessage());
+        } else if (thrown instanceof ApiException refused) {
             fail(batch.result(), Errors.forException(refused), refused.getMessage());
         } else {
             appends.add(CompletableFuture.failedStage(thrown));
@@ -180,6 +182,9 @@ final class Produce {
             throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
         }
         ProduceRequest.validateRecords(request.version(), records);
+        if (request.data(ProduceRequestData.class).acks() == -1) {
+            InSyncReplicas.require(partition, services);
+        }
         requireLeaderIfIdempotent(partition, records.firstBatch());
         return records;
     }
@@ -199,7 +204,8 @@ final class Produce {
         return reserved.closeAfter(
                         () -> {
                             ProducedBatch batch =
-                                    measured.convert(rulesOf(partition), decompression);
+                                    measured.convert(
+                                            BatchRules.of(partition, services), decompression);
                             result.setLogStartOffset(TopicOffsets.startOf(partition));
                             var settled = new CompletableFuture<AppendResult>();
                             services.router()
@@ -209,7 +215,13 @@ final class Produce {
                                             (count, outcome) -> settled.complete(outcome));
                             return settled;
                         })
-                .thenCompose(outcome -> report(stored, outcome, result));
+                .thenCompose(
+                        outcome ->
+                                report(stored, outcome, result)
+                                        .thenCompose(
+                                                reported ->
+                                                        withAppendTime(
+                                                                partition, outcome, result)));
     }
 
     private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {
@@ -221,15 +233,15 @@ final class Produce {
         return request.data(ProduceRequestData.class).acks() != 0;
     }
 
-    private ProducedBatch.Rules rulesOf(TopicMetadata partition) {
-        long share = services.memory().budget(NodeMemory.Use.REQUESTS).limitBytes();
-        long left = Math.min(REQUEST_BYTES_MAX, share) - convertedBytes;
-        return new ProducedBatch.Rules(
-                (int) Math.max(0, Math.min(BATCH_BYTES_MAX, left)),
-                services.options().connections().frameBytesMax(),
-                services.scheduler().currentTimeMillis()
-                        + Partitions.timestampAfterMillisMax(partition),
-                !"LogAppendTime".equals(partition.settings().get("message.timestamp.type")));
+    private CompletionStage<?> withAppendTime(
+            TopicMetadata partition, AppendResult outcome, PartitionProduceResponse result) {
+        return outcome instanceof AppendResult.Stored stored
+                        && isAcknowledged()
+                        && result.errorCode() == Errors.NONE.code()
+                        && TopicSettings.usesAppendTime(partition.settings())
+                ? AppendTimes.of(services, StoredTopic.of(partition), stored)
+                        .thenAccept(result::setLogAppendTimeMs)
+                : CompletableFuture.completedStage(null);
     }
 
     private CompletionStage<?> report(

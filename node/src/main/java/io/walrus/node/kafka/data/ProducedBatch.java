@@ -12,11 +12,9 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.CorruptRecordException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.ByteUtils;
 
 /**
@@ -45,20 +43,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
     static final long PRODUCER_ID_END = 1L << (62 - EPOCH_BITS);
 
     /**
-     * What a batch must comply with.
-     *
-     * @param memoryBytesMax the limit of {@link Measured#convertedBytes}
-     * @param recordBytesMax the limit of one encoded record
-     * @param timestampMillisMax the latest timestamp that a record may have
-     * @param keepsTimestamps false if the topic uses the time of the append instead
-     */
-    record Rules(
-            int memoryBytesMax,
-            int recordBytesMax,
-            long timestampMillisMax,
-            boolean keepsTimestamps) {}
-
-    /**
      * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
      * org.apache.kafka.common.errors.ApiException} with the error for the producer.
      *
@@ -68,7 +52,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
             DefaultRecordBatch batch, ByteBuffer stored, Decompression.Size size, int count) {
 
         /** Measures the only batch of some records, without allocating memory for its size. */
-        static Measured of(MemoryRecords records, Rules rules, Decompression decompression) {
+        static Measured of(MemoryRecords records, BatchRules rules, Decompression decompression) {
             return orCorrupt(() -> measure(records, rules, decompression));
         }
 
@@ -85,25 +69,25 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
             return convertedBytes() + (NodeMemory.COPIES - 1L) * size.bytes;
         }
 
-        ProducedBatch convert(Rules rules, Decompression decompression) {
+        ProducedBatch convert(BatchRules rules, Decompression decompression) {
             return orCorrupt(
                     () ->
                             new ProducedBatch(
                                     ProducedBatch.convert(
                                             decompression.recordsOf(
                                                     batch, stored.duplicate(), size),
-                                            count,
-                                            batch.baseTimestamp(),
+                                            batch,
                                             rules),
                                     sequenceOf(batch)));
         }
     }
 
     private static Measured measure(
-            MemoryRecords records, Rules rules, Decompression decompression) {
+            MemoryRecords records, BatchRules rules, Decompression decompression) {
         if (!(records.firstBatch() instanceof DefaultRecordBatch batch)) {
             throw new InvalidRecordException("expected a record batch of format version 2");
         }
+        rules.checkSent(batch.sizeInBytes());
         batch.ensureValid();
         ByteBuffer stored =
                 records.buffer()
@@ -111,16 +95,24 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
                         .limit(batch.sizeInBytes())
                         .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         int count = countOf(batch);
-        Decompression.Size size = decompression.measure(batch, stored, rules.memoryBytesMax());
+        Decompression.Size size = decompression.measure(batch, stored, rules.bytesMax());
         if (count > size.bytes / RECORD_BYTES_MIN) {
             throw new InvalidRecordException(
                     "%d records cannot fit in %d bytes".formatted(count, size.bytes));
         }
-        var measured = new Measured(batch, stored, size, count);
-        if (count > RecordCommand.BATCH_RECORDS_MAX
-                || measured.convertedBytes() > rules.memoryBytesMax()) {
+        if (count > RecordCommand.BATCH_RECORDS_MAX || size.bytes > rules.bytesMax()) {
             throw new RecordTooLargeException(
-                    "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size"
+                    "a batch may have at most %d records and %d bytes, found %d and %d; lower the producer's batch size"
+                            .formatted(
+                                    RecordCommand.BATCH_RECORDS_MAX,
+                                    rules.bytesMax(),
+                                    count,
+                                    size.bytes));
+        }
+        var measured = new Measured(batch, stored, size, count);
+        if (measured.convertedBytes() > rules.memoryBytesMax()) {
+            throw new RecordTooLargeException(
+                    "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size, or give the node more heap"
                             .formatted(count, size.bytes));
         }
         return measured;
@@ -167,20 +159,25 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
     }
 
     private static List<ByteBuffer> convert(
-            ByteBuffer in, int count, long baseTimestamp, Rules rules) {
+            ByteBuffer in, DefaultRecordBatch batch, BatchRules rules) {
+        int count = batch.countOrNull();
+        long baseTimestamp = batch.baseTimestamp();
+        int sentBytes = batch.sizeInBytes();
+        boolean keepsTimestamps = rules.keepsTimestamps();
+        int negative = rules.checkRecords(in.duplicate(), count, baseTimestamp);
         var records = new ArrayList<ByteBuffer>(count);
-        ByteBuffer out = ByteBuffer.allocate(in.remaining() + count * GROWTH_BYTES);
+        ByteBuffer out =
+                ByteBuffer.allocate(
+                        in.remaining()
+                                + count * GROWTH_BYTES
+                                + negative * NegativeTimestamps.BYTES_MAX);
         int end = in.limit();
         for (int i = 0; i < count; i++) {
             int length = checked(ByteUtils.readVarint(in), in);
             in.limit(in.position() + length);
             int start = out.position() + Payloads.ROOM_BYTES;
-            convertRecord(in, out.position(start), baseTimestamp, rules);
-            if (out.position() - start > rules.recordBytesMax()) {
-                throw new RecordTooLargeException(
-                        "a record may have at most %d bytes, found %d; raise the node's frameBytesMax"
-                                .formatted(rules.recordBytesMax(), out.position() - start));
-            }
+            convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
+            rules.checkRecord(out.position() - start, sentBytes);
             records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
             requireEnd(in);
             in.limit(end);
@@ -191,11 +188,16 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
     /** Kafka puts the headers after the value, and Walrus before it. */
     private static void convertRecord(
-            ByteBuffer in, ByteBuffer out, long baseTimestamp, Rules rules) {
+            ByteBuffer in, ByteBuffer out, long baseTimestamp, boolean keepsTimestamp) {
         int flagsAt = out.position();
         out.put((byte) 0);
         in.get();
-        int flags = convertTimestamp(baseTimestamp + ByteUtils.readVarlong(in), out, rules);
+        long timestamp = baseTimestamp + ByteUtils.readVarlong(in);
+        int flags = 0;
+        if (keepsTimestamp && timestamp >= 0) {
+            flags |= RecordFormat.TIMESTAMP;
+            out.putLong(timestamp);
+        }
         // The offset delta, which the log assigns anew.
         ByteUtils.readVarint(in);
         int keyLength = ByteUtils.readVarint(in);
@@ -206,7 +208,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         int valueLength = ByteUtils.readVarint(in);
         int valueAt = in.position();
         in.position(valueAt + checked(Math.max(0, valueLength), in));
-        flags |= convertHeaders(in, out);
+        flags |= convertHeaders(in, out, keepsTimestamp ? timestamp : NegativeTimestamps.NONE);
         if (valueLength < 0) {
             flags |= RecordFormat.NULL_VALUE;
         } else {
@@ -216,25 +218,21 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         out.put(flagsAt, (byte) flags);
     }
 
-    private static int convertTimestamp(long timestamp, ByteBuffer out, Rules rules) {
-        if (timestamp == RecordBatch.NO_TIMESTAMP || !rules.keepsTimestamps()) {
-            return 0;
-        }
-        if (timestamp < 0 || timestamp > rules.timestampMillisMax()) {
-            throw new InvalidTimestampException(
-                    "a record's timestamp must be between 0 and %d, found %d; see the topic's message.timestamp.after.max.ms"
-                            .formatted(rules.timestampMillisMax(), timestamp));
-        }
-        out.putLong(timestamp);
-        return RecordFormat.TIMESTAMP;
-    }
-
-    private static int convertHeaders(ByteBuffer in, ByteBuffer out) {
+    private static int convertHeaders(ByteBuffer in, ByteBuffer out, long timestamp) {
         int count = checked(ByteUtils.readVarint(in), in);
-        if (count == 0) {
+        int storedCount = count + (timestamp < 0 ? 1 : 0);
+        if (storedCount == 0) {
             return 0;
         }
-        ByteUtils.writeUnsignedVarint(count, out);
+        if (storedCount > RecordFormat.HEADERS_MAX) {
+            throw new InvalidRecordException(
+                    "a record may have at most %d headers, found %d"
+                            .formatted(RecordFormat.HEADERS_MAX, storedCount));
+        }
+        ByteUtils.writeUnsignedVarint(storedCount, out);
+        if (timestamp < 0) {
+            NegativeTimestamps.writeHeader(timestamp, out);
+        }
         for (int i = 0; i < count; i++) {
             int nameLength = ByteUtils.readVarint(in);
             copy(in, nameLength, nameLength, out);
@@ -251,7 +249,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         in.position(in.position() + length);
     }
 
-    private static int checked(int length, ByteBuffer in) {
+    static int checked(int length, ByteBuffer in) {
         if (length < 0 || length > in.remaining()) {
             throw new InvalidRecordException(
                     "expected a length of 0 to %d in a record, found %d"

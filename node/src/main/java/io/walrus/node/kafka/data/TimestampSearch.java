@@ -4,6 +4,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
@@ -25,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Finds the first record whose producer timestamp is at or after a time.
+ * Finds the first record whose producer timestamp is at or after a time, or is the latest.
  *
  * <p>Producer timestamps are in no order, so the search reads the entries. It starts at the append
  * time before which no record can be dated that late, and skips the sealed segments whose latest
@@ -57,7 +58,10 @@ final class TimestampSearch {
     CompletionStage<Optional<Found>> find(
             TopicMetadata partition, long end, long timestampMillis, KafkaRequest request) {
         long earliestAppend =
-                Math.max(0, timestampMillis - Partitions.timestampAfterMillisMax(partition));
+                Math.max(
+                        0,
+                        timestampMillis
+                                - TopicSettings.timestampAfterMillisMax(partition.settings()));
         var start = new CompletableFuture<Reply>();
         services.router()
                 .ask(
@@ -88,8 +92,32 @@ final class TimestampSearch {
                 });
     }
 
-    private synchronized boolean isKnownToEndBefore(StoredSegment segment, long timestampMillis) {
-        return latestBySegment.getOrDefault(segment, Long.MAX_VALUE) < timestampMillis;
+    /**
+     * Finds the first record with the latest timestamp. One scan finds that timestamp, and the
+     * second continues from the place where the first one met it.
+     *
+     * @return empty if no record has a timestamp
+     */
+    CompletionStage<Optional<Found>> findLatest(
+            TopicMetadata partition, long end, KafkaRequest request) {
+        var all =
+                new Scan(partition, TopicOffsets.startOf(partition), end, Long.MAX_VALUE, request);
+        return all.start()
+                .thenCompose(
+                        found ->
+                                found.isPresent() || all.peakMillis < 0
+                                        ? CompletableFuture.completedStage(found)
+                                        : new Scan(
+                                                        partition,
+                                                        all.peakFrom,
+                                                        end,
+                                                        all.peakMillis,
+                                                        request)
+                                                .start());
+    }
+
+    private synchronized long rememberedLatest(StoredSegment segment) {
+        return latestBySegment.getOrDefault(segment, Long.MAX_VALUE);
     }
 
     private synchronized void remember(StoredSegment segment, long latestMillis) {
@@ -97,6 +125,14 @@ final class TimestampSearch {
         if (latestBySegment.size() > SEGMENTS_REMEMBERED_MAX) {
             latestBySegment.remove(latestBySegment.keySet().iterator().next());
         }
+    }
+
+    private static long timestampOf(ByteBuffer record, int start, long appendedMillis) {
+        if ((record.get(start) & RecordFormat.TIMESTAMP) != 0) {
+            return RecordFormat.timeAt(record, start + 1);
+        }
+        long negative = NegativeTimestamps.read(record, start);
+        return negative < 0 ? negative : appendedMillis;
     }
 
     /** One search, which reads on one thread at a time. */
@@ -116,6 +152,11 @@ final class TimestampSearch {
         private long latestMillis = -1;
 
         private boolean isFromStart;
+
+        /** The latest timestamp so far, and an offset at or before its first record. */
+        private long peakMillis = -1;
+
+        private long peakFrom;
 
         Scan(
                 TopicMetadata partition,
@@ -150,17 +191,30 @@ final class TimestampSearch {
             while (next < end && request.isConnected()) {
                 CursorPosition place = TopicOffsets.placeOf(partition, next).orElseThrow();
                 SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
+                long latest =
+                        segment.isGivenUp()
+                                ? -1
+                                : rememberedLatest(StoredSegment.of(partition, segment.number()));
+                // The latest record of a trimmed segment may be gone.
+                boolean isTrimmedPeak =
+                        place.offset() > 0 && latest > peakMillis && wantedMillis == Long.MAX_VALUE;
                 if (segment.state() != SegmentState.SEALED
-                        || !(segment.isGivenUp()
-                                || isKnownToEndBefore(
-                                        StoredSegment.of(partition, segment.number()),
-                                        wantedMillis))) {
+                        || latest >= wantedMillis
+                        || isTrimmedPeak) {
                     read(place, segment);
                     return;
                 }
+                notePeak(latest);
                 next += segment.count().orElseThrow() - place.offset();
             }
             result.complete(Optional.empty());
+        }
+
+        private void notePeak(long millis) {
+            if (millis > peakMillis) {
+                peakMillis = millis;
+                peakFrom = next;
+            }
         }
 
         private void read(CursorPosition place, SegmentMetadata segment) {
@@ -198,11 +252,9 @@ final class TimestampSearch {
 
         @Override
         public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
-            boolean hasTimestamp = isRecord && (bytes.get(start) & RecordFormat.TIMESTAMP) != 0;
-            latestMillis =
-                    Math.max(
-                            latestMillis,
-                            hasTimestamp ? RecordFormat.timeAt(bytes, start + 1) : appendedMillis);
+            long millis = isRecord ? timestampOf(bytes, start, appendedMillis) : appendedMillis;
+            latestMillis = Math.max(latestMillis, millis);
+            notePeak(millis);
             if (latestMillis >= wantedMillis) {
                 return false;
             }

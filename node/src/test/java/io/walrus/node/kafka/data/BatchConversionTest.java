@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.CorruptRecordException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -76,13 +75,13 @@ final class BatchConversionTest {
     }
 
     @Test
-    void recordWithoutATimestampHasItsAppendTime() {
+    void recordWithoutATimestampComesBackWithoutOne() {
         ProducedBatch batch =
                 Batches.produce(
                         MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(bytes("v"))));
 
         assertThat(Batches.recordsOf(Batches.fetch(batch, 100)))
-                .containsExactly(new SimpleRecord(Batches.APPENDED_MILLIS, bytes("v")));
+                .containsExactly(new SimpleRecord(-1, bytes("v")));
     }
 
     @Test
@@ -151,8 +150,8 @@ final class BatchConversionTest {
                                 Batches.produce(
                                         MemoryRecords.withRecords(
                                                 Compression.NONE,
-                                                new SimpleRecord(1_000_001, bytes("v")))))
-                .isInstanceOf(InvalidTimestampException.class);
+                                                new SimpleRecord(Long.MAX_VALUE, bytes("v")))))
+                .hasMessageContaining("message.timestamp.after.max.ms");
         assertThatThrownBy(
                         () ->
                                 Batches.produce(

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
@@ -16,8 +17,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Builds batches with Kafka's own classes, and sends them through both conversions. */
 final class Batches {
 
-    static final ProducedBatch.Rules RULES =
-            new ProducedBatch.Rules(1 << 20, 100_000, 1_000_000, true);
+    static final long NOW_MILLIS = 1_000_000;
 
     /** The append time of every record. */
     static final long APPENDED_MILLIS = 777;
@@ -25,9 +25,15 @@ final class Batches {
     private Batches() {}
 
     static ProducedBatch produce(MemoryRecords records) {
+        return produce(records, Map.of());
+    }
+
+    /** The node takes 100,000 bytes as sent by default, and 1 MiB after decompression. */
+    static ProducedBatch produce(MemoryRecords records, Map<String, String> configs) {
+        var rules = new BatchRules(configs, 100_000, 1 << 20, 4 << 20, NOW_MILLIS);
         var decompression = new Decompression();
-        return ProducedBatch.Measured.of(records, RULES, decompression)
-                .convert(RULES, decompression);
+        return ProducedBatch.Measured.of(records, rules, decompression)
+                .convert(rules, decompression);
     }
 
     /** A batch with a valid header and checksum around any bytes. */
@@ -59,8 +65,8 @@ final class Batches {
     /** The log shows its entries in little-endian buffers. */
     static MemoryRecords fetch(ProducedBatch batch, int bytesMax) {
         var fetched = new FetchedRecords(new FetchBuffers(FetchBuffers.POOLED_BYTES), 40);
-        fetched.limit(bytesMax, true, Long.MAX_VALUE / 1_000_000);
-        fetched.startBatch(40, 3);
+        fetched.limit(bytesMax, Long.MAX_VALUE, Long.MAX_VALUE / 1_000_000);
+        fetched.startBatch(40, 3, false);
         for (ByteBuffer record : batch.records()) {
             if (!fetched.offer(
                     APPENDED_MILLIS,

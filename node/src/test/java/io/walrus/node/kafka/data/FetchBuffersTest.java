@@ -35,7 +35,7 @@ class FetchBuffersTest {
     @Test
     void recordsGiveTheirBufferBackOnce() {
         var records = new FetchedRecords(buffers, 0);
-        records.limit(LARGE, false, 1_000);
+        records.limit(LARGE, 0, 1_000);
         records.offer(0, ByteBuffer.allocate(1_000), 0, false);
         assertThat(records.build().buffer().isDirect()).isTrue();
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
 import io.walrus.protocol.TopicRecord;
-import java.time.Instant;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -39,16 +41,17 @@ final class ProducedBatchFuzzTest {
             return;
         }
         List<TopicRecord> stored = batch.records().stream().map(Batches::decode).toList();
-        ProducedBatch again = Batches.produce(Batches.fetch(batch, 2 << 20));
+        var again = new ArrayList<ByteBuffer>();
+        MemoryRecords fetched = Batches.fetch(batch, 2 << 20);
+        int position = 0;
+        for (var one : fetched.batches()) {
+            var alone =
+                    MemoryRecords.readableRecords(
+                            fetched.buffer().slice(position, one.sizeInBytes()));
+            again.addAll(Batches.produce(alone, Map.of("max.message.bytes", "2000000")).records());
+            position += one.sizeInBytes();
+        }
         assertThat(stored).hasSize(input[1]);
-        assertThat(again.records().stream().map(Batches::decode))
-                .containsExactlyElementsOf(
-                        stored.stream().map(ProducedBatchFuzzTest::dated).toList());
-    }
-
-    private static TopicRecord dated(TopicRecord record) {
-        return record.timestampMillis() == TopicRecord.NO_TIME
-                ? record.withTimestamp(Instant.ofEpochMilli(Batches.APPENDED_MILLIS))
-                : record;
+        assertThat(again.stream().map(Batches::decode)).containsExactlyElementsOf(stored);
     }
 }

@@ -1,0 +1,63 @@
+package io.walrus.node.kafka.data;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.walrus.protocol.RecordFormat;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.utils.ByteUtils;
+
+/**
+ * Stores the timestamps that {@link RecordFormat} cannot hold: -1, by which Kafka means none, and
+ * times before 1970. Such a record has no timestamp of its own, and its first header is {@code
+ * walrus.timestamp} with the decimal number. Every release can read, export and import that.
+ */
+final class NegativeTimestamps {
+
+    /** What {@link #read} returns for a record without the header. */
+    static final long NONE = 0;
+
+    private static final byte[] NAME = "walrus.timestamp".getBytes(US_ASCII);
+    private static final int VALUE_BYTES_MAX = Long.toString(Long.MIN_VALUE).length();
+
+    /** The most that the header adds to a record: two lengths, and a longer count. */
+    static final int BYTES_MAX = NAME.length + VALUE_BYTES_MAX + 3;
+
+    private NegativeTimestamps() {}
+
+    static void writeHeader(long timestamp, ByteBuffer out) {
+        byte[] value = Long.toString(timestamp).getBytes(US_ASCII);
+        out.put((byte) NAME.length).put(NAME).put((byte) (value.length + 1)).put(value);
+    }
+
+    /**
+     * Returns the timestamp in the header of a well-formed record, or {@link #NONE}.
+     *
+     * @param start the index of the record's flags
+     */
+    static long read(ByteBuffer bytes, int start) {
+        int flags = bytes.get(start);
+        if ((flags & (RecordFormat.TIMESTAMP | RecordFormat.HEADERS)) != RecordFormat.HEADERS) {
+            return NONE;
+        }
+        int timeBytes = (flags & RecordFormat.NOT_BEFORE) == 0 ? 0 : Long.BYTES;
+        ByteBuffer in = bytes.duplicate().position(start + 1 + timeBytes);
+        int keyLength = (flags & RecordFormat.KEY) == 0 ? 0 : ByteUtils.readUnsignedVarint(in);
+        in.position(in.position() + keyLength);
+        if (ByteUtils.readUnsignedVarint(in) == 0
+                || ByteUtils.readUnsignedVarint(in) != NAME.length
+                || !in.slice(in.position(), NAME.length).equals(ByteBuffer.wrap(NAME))) {
+            return NONE;
+        }
+        int length = ByteUtils.readUnsignedVarint(in.position(in.position() + NAME.length)) - 1;
+        if (length < 1 || length > VALUE_BYTES_MAX) {
+            return NONE;
+        }
+        var value = new byte[length];
+        in.get(value);
+        try {
+            return Math.min(NONE, Long.parseLong(new String(value, US_ASCII)));
+        } catch (NumberFormatException ordinaryHeader) {
+            return NONE;
+        }
+    }
+}
