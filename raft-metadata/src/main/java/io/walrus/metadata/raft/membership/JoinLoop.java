@@ -75,8 +75,7 @@ public final class JoinLoop {
     }
 
     private void answered(PortMessages.JoinReply reply, Throwable failure) {
-        String detail =
-                failure == null ? reply.stage() + ": " + reply.detail() : failure.getMessage();
+        String detail = failure == null ? reasonOf(reply) : failure.getMessage();
         boolean isLeaderless = failure != null && raftNode.leaderName().isEmpty();
         tellNowAndThen(isLeaderless ? detail + WAY_OUT : detail);
         if (failure == null && reply.stage().equals(PortMessages.JoinReply.COPY)) {
@@ -95,6 +94,17 @@ public final class JoinLoop {
         } else {
             executor.execute(() -> again(HERE_MILLIS));
         }
+    }
+
+    /** Explains why a node that got this reply has not joined yet. */
+    static String reasonOf(PortMessages.JoinReply reply) {
+        return switch (reply.stage()) {
+            case PortMessages.JoinReply.IN ->
+                    "it was admitted as %s, and is waiting for the cluster's metadata"
+                            .formatted(reply.detail());
+            case PortMessages.JoinReply.REFUSED -> "it was refused, because " + reply.detail();
+            default -> reply.detail();
+        };
     }
 
     private void tellNowAndThen(String detail) {
