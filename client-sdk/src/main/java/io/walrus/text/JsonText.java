@@ -1,9 +1,17 @@
 package io.walrus.text;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -48,6 +56,70 @@ public final class JsonText {
     }
 
     /**
+     * Checks that a parser would not ignore a part of the text: an object must not give a key two
+     * different values, and only comments may follow the top-level value.
+     *
+     * @throws JsonProcessingException if it would, or if the syntax is wrong; see {@link #explain}
+     */
+    public static void checkUnambiguous(String json) throws JsonProcessingException {
+        try (JsonParser parser = factory().createParser(json)) {
+            if (parser.nextToken() != null) {
+                readValue(parser);
+                requireEnd(parser);
+            }
+        } catch (JsonProcessingException refused) {
+            throw refused;
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+
+    /** Reads the current value, and returns something that is equal for equal values. */
+    private static Object readValue(JsonParser parser) throws IOException {
+        if (parser.currentToken() == JsonToken.START_ARRAY) {
+            var elements = new ArrayList<Object>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                elements.add(readValue(parser));
+            }
+            return elements;
+        }
+        if (parser.currentToken() != JsonToken.START_OBJECT) {
+            return List.of(parser.currentToken(), parser.getText());
+        }
+        var members = new HashMap<String, Object>();
+        var lines = new HashMap<String, Integer>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+            String key = parser.currentName();
+            JsonLocation place = parser.currentTokenLocation();
+            parser.nextToken();
+            Object value = readValue(parser);
+            lines.putIfAbsent(key, place.getLineNr());
+            if (!members.computeIfAbsent(key, first -> value).equals(value)) {
+                throw new Ambiguous(
+                        "'%s' was already set to another value on line %d; keep only one of them"
+                                .formatted(key, lines.get(key)),
+                        place);
+            }
+        }
+        return members;
+    }
+
+    private static void requireEnd(JsonParser parser) throws IOException {
+        JsonLocation place;
+        try {
+            if (parser.nextToken() == null) {
+                return;
+            }
+            place = parser.currentTokenLocation();
+        } catch (JsonProcessingException notJson) {
+            place = parser.currentLocation();
+        }
+        throw new Ambiguous(
+                "expected the end of the text after the first JSON value, found more; put all keys into one {object}",
+                place);
+    }
+
+    /**
      * Describes a syntax error: its line and column, and what was expected there. The description
      * never quotes the input, which may contain a secret.
      */
@@ -59,10 +131,23 @@ public final class JsonText {
                         .map(Map.Entry::getValue)
                         .findFirst()
                         .orElse("this is not valid JSON");
+        if (failure.getLocation() == null) {
+            return "a value is too long or too deeply nested";
+        }
         return "line %d, column %d: %s"
                 .formatted(
                         failure.getLocation().getLineNr(),
                         failure.getLocation().getColumnNr(),
-                        meaning);
+                        failure instanceof Ambiguous ? said : meaning);
+    }
+
+    /** A failure whose message is already meant for the author of the file. */
+    private static final class Ambiguous extends JsonProcessingException {
+
+        private static final long serialVersionUID = 1;
+
+        Ambiguous(String message, JsonLocation place) {
+            super(message, place);
+        }
     }
 }

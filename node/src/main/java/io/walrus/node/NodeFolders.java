@@ -29,6 +29,7 @@ final class NodeFolders {
     Future<?> check() {
         return vertx.executeBlocking(
                 () -> {
+                    StartProblems.checkDataDirText(options);
                     RaftMetadata.checkFormats(metadata());
                     return directory.check(options.nodeId(), !options.join().isEmpty());
                 });

@@ -19,9 +19,8 @@ import static io.walrus.node.options.NodeOption.STORAGE;
 import static io.walrus.node.options.NodeOption.TOPICS_MAX;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.util.internal.PlatformDependent;
 import io.walrus.metadata.ReadRule;
 import io.walrus.node.console.ConsoleOptions;
@@ -168,8 +167,7 @@ public record NodeOptions(
         String raftTls,
         boolean bootstrap) {
 
-    private static final ObjectMapper JSON =
-            new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * The port number that disables the client, HTTP or Kafka port. A node without a client port is
@@ -209,6 +207,7 @@ public record NodeOptions(
         OptionRules.parseStorage(storage);
         reads = OptionRules.readRule(reads.strip().toLowerCase(Locale.ROOT)).word();
         OptionRules.checkTls(tlsCert, tlsKey, tlsCa, httpTls);
+        OptionRules.checkSecret(clusterSecret);
         OptionRules.checkTokens(tokensFile, clusterSecret);
         KAFKA_PORT.check(kafkaPort);
         KAFKA_PARTITIONS.check(kafkaPartitions);
@@ -409,13 +408,29 @@ public record NodeOptions(
 
     /**
      * Returns all options as JSON, in a form that {@link #fromJson} reads back to equal options.
+     * The result includes the cluster secret; use {@link #toString} for logs.
      */
     public String toJson() {
-        try {
-            return JSON.writeValueAsString(this);
-        } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("cannot serialize the options as JSON", impossible);
-        }
+        return json(clusterSecret);
+    }
+
+    /** Returns all options as JSON, with a placeholder instead of the cluster secret. */
+    @Override
+    public String toString() {
+        return json(clusterSecret.isEmpty() ? "" : OptionRules.HIDDEN_SECRET);
+    }
+
+    private String json(String secret) {
+        return JSON.<ObjectNode>valueToTree(this).put("clusterSecret", secret).toPrettyString();
+    }
+
+    /**
+     * Returns the reasons why a node could not start with these options, such as a missing
+     * certificate or two equal ports. The list is empty if none is found. This method blocks while
+     * it reads files and resolves hosts. It opens no port, and does not examine stored data.
+     */
+    public List<String> startProblems() {
+        return StartProblems.of(this);
     }
 
     /**

@@ -16,6 +16,9 @@ import java.util.List;
 /** Parses and validates the values of {@link NodeOptions}, beyond their ranges. */
 final class OptionRules {
 
+    /** What is printed instead of the cluster secret. */
+    static final String HIDDEN_SECRET = "(hidden)";
+
     private static final long MEMORY_BYTES_MIN = 4 << 20;
 
     private OptionRules() {}
@@ -90,6 +93,14 @@ final class OptionRules {
             throw new IllegalArgumentException(
                     "zone: expected up to 63 letters, digits, '.', '_' and '-', such as eu-west-1a, got '%s'"
                             .formatted(zone));
+        }
+    }
+
+    /** Printed options may be saved as a configuration file, and everyone knows the placeholder. */
+    static void checkSecret(String clusterSecret) {
+        if (clusterSecret.equals(HIDDEN_SECRET)) {
+            throw new IllegalArgumentException(
+                    "clusterSecret: expected the secret, got the placeholder that --print-config prints; replace it, or set WALRUS_CLUSTER_SECRET");
         }
     }
 

@@ -50,8 +50,7 @@ final class StartFailure {
                 }
             }
             if (refused instanceof AccessDeniedException) {
-                return "cannot use %s: permission denied; make the user '%s' the owner of the data directory (chown -R), or choose another --data-dir"
-                        .formatted(refused.getFile(), System.getProperty("user.name"));
+                return notWritable(refused.getFile());
             }
             return "cannot use %s: %s; choose another --data-dir"
                     .formatted(refused.getFile(), reasonOf(refused));
@@ -61,6 +60,11 @@ final class StartFailure {
             root = root.getCause();
         }
         return root.getMessage() == null ? root.toString() : root.getMessage();
+    }
+
+    static String notWritable(String file) {
+        return "cannot use %s: permission denied; make the user '%s' the owner of the data directory (chown -R), or choose another --data-dir"
+                .formatted(file, System.getProperty("user.name"));
     }
 
     /**

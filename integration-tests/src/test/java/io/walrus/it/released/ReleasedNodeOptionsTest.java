@@ -110,7 +110,12 @@ class ReleasedNodeOptionsTest {
         var args = new ArrayList<String>(List.of("node", "--print-config"));
         args.addAll(flags);
         JarCommand run = JarCommand.run(environment, "", args);
-        assertThat(run.exitCode()).as(run.err()).isZero();
+        if (run.exitCode() != 0) {
+            // The certificates and the tokens file that the rows name do not exist.
+            assertThat(run.err().lines().filter(line -> !line.contains("is relative to")))
+                    .isNotEmpty()
+                    .allMatch(line -> line.endsWith("no such file"));
+        }
         return JSON.readTree(run.out());
     }
 
@@ -118,7 +123,11 @@ class ReleasedNodeOptionsTest {
         var wrong = new ArrayList<String>();
         for (Row row : rows) {
             JsonNode found = printed.get(row.name());
-            if (!value.apply(row).equals(found)) {
+            boolean isHidden =
+                    row.variable().equals(SECRET)
+                            && value.apply(row).equals(row.changed())
+                            && found.asText().equals("(hidden)");
+            if (!value.apply(row).equals(found) && !isHidden) {
                 wrong.add(row.name() + ": expected " + value.apply(row) + ", got " + found);
             }
         }

@@ -3,12 +3,21 @@ package io.walrus.node.command;
 import io.walrus.node.NodeOptions;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Warns of a port that other machines reach without tokens or TLS. */
 final class ExposedPort {
 
     private ExposedPort() {}
+
+    /** One line for each port that is exposed. */
+    static List<String> warnings(NodeOptions options) {
+        return Stream.of(warning(options), kafkaWarning(options), raftWarning(options))
+                .flatMap(Optional::stream)
+                .toList();
+    }
 
     /** One line; empty if only this machine reaches the port, or tokens and TLS protect it. */
     static Optional<String> warning(NodeOptions options) {

@@ -11,18 +11,12 @@ import io.walrus.node.WalrusNode;
 import io.walrus.node.logging.LoggingBackend;
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
-import io.walrus.node.options.OptionVariables;
-import io.walrus.node.options.OptionsText;
-import io.walrus.text.TextFile;
-import io.walrus.text.TimeSpan;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +26,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -52,59 +47,18 @@ class NodeCommand implements Callable<Integer> {
 
     private static final long STOP_SECONDS_MAX = 10;
     private static final int FAILED = 1;
+    private static final int MISUSED = 2;
     private static final int NO_MEMBER = 4;
-    private static final String WARM_UP = "30s";
-    private static final String BUSY_POLL = "250us";
-
-    /** The variables that this command and the client commands read besides the node options. */
-    private static final List<String> OTHER_VARIABLES =
-            List.of(
-                    "WALRUS_CONFIG",
-                    "WALRUS_LOG_FILE",
-                    "WALRUS_WARM_UP",
-                    "WALRUS_BUSY_POLL",
-                    "WALRUS_ADDR");
-
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "JSON configuration file. Flags and environment variables override it.")
-    private Path config;
 
     @Option(
             names = "--print-config",
-            description = "Print the effective configuration as JSON and exit.")
+            description =
+                    "Print the effective configuration as JSON, without the cluster secret, and exit. Fails if the node could not start with it.")
     private boolean printConfig;
 
-    @Option(
-            names = "--log-file",
-            paramLabel = "FILE",
-            description = "Log to this file (default: standard error).")
-    private Path logFile;
-
-    @Option(
-            names = "--warm-up",
-            paramLabel = "TIME",
-            description =
-                    "Maximum time to spend warming up the JIT compiler after startup; 0 disables"
-                            + " the warm-up (default: "
-                            + WARM_UP
-                            + ").")
-    private String warmUp;
-
-    @Option(
-            names = "--busy-poll",
-            paramLabel = "TIME",
-            description =
-                    "Poll for the next request instead of sleeping while requests arrive within"
-                            + " this interval; 0 disables polling (default: "
-                            + BUSY_POLL
-                            + ").")
-    private String busyPoll;
-
+    @Mixin private final NodeSettings settings;
     @Spec private CommandSpec spec;
 
-    private final Map<String, String> environment;
     private final PrintStream out;
     private final PrintStream err;
     private final BiFunction<Throwable, NodeOptions, String> explanation;
@@ -117,7 +71,7 @@ class NodeCommand implements Callable<Integer> {
             PrintStream out,
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
-        this.environment = environment;
+        this.settings = new NodeSettings(environment);
         this.out = out;
         this.err = err;
         this.explanation = explanation;
@@ -138,25 +92,24 @@ class NodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        OptionVariables.warnings(environment, OTHER_VARIABLES)
-                .forEach(line -> err.println("walrus node: " + line));
         try {
+            settings.checkProcessSettings();
             if (printConfig) {
-                out.println(options().toJson());
-                return 0;
+                NodeOptions options = options();
+                out.println(options);
+                return canStart(options) ? 0 : MISUSED;
             }
-            Path log = path(logFile, "WALRUS_LOG_FILE");
+            Path log = settings.logFile();
             if (log != null) {
                 LoggingBackend.toFile(log);
             }
             return run();
         } catch (IllegalArgumentException | IOException badOption) {
-            err.println("walrus node: " + badOption.getMessage());
-            return 2;
+            report(badOption.getMessage());
+            return MISUSED;
         }
     }
 
-    /** Precedence: flag, environment, configuration file, default. */
     private NodeOptions options() throws IOException {
         return optionsWith(null, OptionValues.of(Map.of()));
     }
@@ -164,25 +117,18 @@ class NodeCommand implements Callable<Integer> {
     /** The options with the configuration file and the flags of a subcommand, which win. */
     NodeOptions optionsWith(@Nullable Path otherConfig, OptionValues otherFlags)
             throws IOException {
-        Path given = otherConfig != null ? otherConfig : config;
-        Path file = path(given, "WALRUS_CONFIG");
-        String source = given != null ? "--config" : "WALRUS_CONFIG";
-        var fromFile = new OptionsText("" + file, file == null ? "{}" : readConfig(source, file));
-        return fromFile.with(
-                OptionValues.ofEnvironment(environment).replacedBy(flags()).replacedBy(otherFlags),
-                NodeOptions.DEFAULTS::with);
+        return settings.options(otherConfig, flags().replacedBy(otherFlags), this::report);
     }
 
-    private @Nullable Path path(@Nullable Path given, String variable) {
-        String text = environment.getOrDefault(variable, "");
-        return given != null || text.isBlank() ? given : Path.of(text);
+    /** Reports each reason why the node cannot start. */
+    private boolean canStart(NodeOptions options) {
+        List<String> problems = settings.problems(options);
+        problems.forEach(this::report);
+        return problems.isEmpty();
     }
 
-    private static String readConfig(String source, Path config) throws IOException {
-        if (!Files.isReadable(config)) {
-            throw new IOException(source + ": cannot read " + config);
-        }
-        return TextFile.read(config);
+    private void report(String line) {
+        err.println("walrus node: " + line);
     }
 
     /** Whether members to join were given as a flag. */
@@ -192,10 +138,7 @@ class NodeCommand implements Callable<Integer> {
 
     /** Takes what was not given here from the flags of another command. */
     void inherit(NodeCommand before) {
-        config = config != null ? config : before.config;
-        logFile = logFile != null ? logFile : before.logFile;
-        warmUp = warmUp != null ? warmUp : before.warmUp;
-        busyPoll = busyPoll != null ? busyPoll : before.busyPoll;
+        settings.inherit(before.settings);
         printConfig |= before.printConfig;
     }
 
@@ -204,23 +147,9 @@ class NodeCommand implements Callable<Integer> {
         return OptionFlags.given(spec);
     }
 
-    /** A time from a flag, else from the environment, else the default. */
-    private Duration time(String flag, String given, String variable, String byDefault) {
-        String text =
-                (given != null ? given : environment.getOrDefault(variable, byDefault)).strip();
-        Optional<Duration> time =
-                text.equals("0") ? Optional.of(Duration.ZERO) : TimeSpan.parse(text);
-        if (time.isEmpty() || time.get().toHours() > 0) {
-            throw new IllegalArgumentException(
-                    "%s must be 0 or a duration of less than an hour, such as %s, got '%s'"
-                            .formatted(given != null ? flag : variable, byDefault, text));
-        }
-        return time.get();
-    }
-
     private int run() throws IOException {
-        Duration warmUpMax = time("--warm-up", warmUp, "WALRUS_WARM_UP", WARM_UP);
-        Duration pollMax = time("--busy-poll", busyPoll, "WALRUS_BUSY_POLL", BUSY_POLL);
+        Duration warmUpMax = settings.warmUpMax();
+        Duration pollMax = settings.pollMax();
         long startedNanos = System.nanoTime();
         // Both load many classes, so they run side by side.
         var creating = CompletableFuture.supplyAsync(() -> ProcessVertx.create(pollMax));
@@ -231,9 +160,11 @@ class NodeCommand implements Callable<Integer> {
             creating.join().close().await();
             throw badOption;
         }
-        ExposedPort.warning(options).ifPresent(line -> err.println("walrus node: " + line));
-        ExposedPort.kafkaWarning(options).ifPresent(line -> err.println("walrus node: " + line));
-        ExposedPort.raftWarning(options).ifPresent(line -> err.println("walrus node: " + line));
+        if (!canStart(options)) {
+            creating.join().close().await();
+            return FAILED;
+        }
+        ExposedPort.warnings(options).forEach(this::report);
         return serve(creating.join(), options, warmUpMax, pollMax, startedNanos);
     }
 

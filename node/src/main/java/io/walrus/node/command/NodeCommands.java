@@ -3,10 +3,10 @@ package io.walrus.node.command;
 import io.walrus.cli.CliStreams;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.demo.DemoCommand;
-import io.walrus.node.doctor.DoctorCommand;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.function.BiFunction;
+import picocli.CommandLine;
 
 /** The commands that the runnable jar adds to those of the client. */
 public final class NodeCommands {
@@ -29,7 +29,7 @@ public final class NodeCommands {
             new DevCommand(environment, streams, err),
             new WalCommand(out, err),
             new TokenCommand(out, err),
-            new DoctorCommand(out, err, System::nanoTime),
+            new CommandLine(new DoctorCommand(environment, out, err, System::nanoTime)),
             new DemoCommand(out, err, streams.errIsTerminal())
         };
     }

@@ -1,7 +1,7 @@
 /**
  * Checks a machine before a node runs on it: Java, memory, ports, and the speed of its disk.
  *
- * <p>{@link io.walrus.node.doctor.DoctorCommand}, the command {@code walrus doctor}, is the entry
+ * <p>{@link io.walrus.node.doctor.DoctorReport}, which {@code walrus doctor} fills, is the entry
  * point. It measures appends with the log engine, in a temporary directory that it removes. Blocks
  * its caller; does not start a node, connect to one, or read or change a data directory.
  *

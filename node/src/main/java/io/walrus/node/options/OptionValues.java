@@ -2,6 +2,7 @@ package io.walrus.node.options;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.text.PathText;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -55,6 +56,33 @@ public final class OptionValues {
         OptionValues rest = of(values);
         rest.values.keySet().removeAll(options);
         return rest;
+    }
+
+    /**
+     * These values, with each path as {@link PathText} reads it.
+     *
+     * @throws IllegalArgumentException if a path is refused
+     */
+    public OptionValues withExpandedPaths(Map<String, String> environment) {
+        OptionValues expanded = of(values);
+        expanded.values.replaceAll(
+                (option, value) ->
+                        option.kind() == NodeOption.Kind.PATH && !value.equals(option.byDefault())
+                                ? expanded(option, value.toString(), environment)
+                                : value);
+        return expanded;
+    }
+
+    private static String expanded(
+            NodeOption option, String text, Map<String, String> environment) {
+        try {
+            return PathText.parse(text, environment).toString();
+        } catch (IllegalArgumentException refused) {
+            throw new IllegalArgumentException(
+                    "%s (%s): %s"
+                            .formatted(option.flags().get(0), option.key(), refused.getMessage()),
+                    refused);
+        }
     }
 
     public Map<NodeOption, Object> values() {

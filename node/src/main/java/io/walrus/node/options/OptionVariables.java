@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Reads the options of a node from environment variables. */
 public final class OptionVariables {
@@ -43,12 +44,39 @@ public final class OptionVariables {
     }
 
     /**
-     * Returns a warning for each variable that looks like a misspelling of a known one. Other
-     * unknown names are left alone, because scripts and Kubernetes use the prefix too.
+     * Returns a warning for each variable that is overridden by its older name, or that looks like
+     * a misspelling of a known one. Other unknown names are left alone, because scripts and
+     * Kubernetes use the prefix too.
      *
      * @param others the known variables that do not belong to a node option
      */
     public static List<String> warnings(
+            Map<String, String> environment, Collection<String> others) {
+        return Stream.concat(overridden(environment), misspelled(environment, others)).toList();
+    }
+
+    private static Stream<String> overridden(Map<String, String> environment) {
+        return Arrays.stream(NodeOption.values())
+                .map(NodeOption::variables)
+                .filter(
+                        names ->
+                                names.stream()
+                                                .map(
+                                                        name ->
+                                                                environment
+                                                                        .getOrDefault(name, "")
+                                                                        .strip())
+                                                .filter(text -> !text.isEmpty())
+                                                .distinct()
+                                                .count()
+                                        > 1)
+                .map(
+                        names ->
+                                "ignoring %s, because %s is set too"
+                                        .formatted(names.get(1), names.get(0)));
+    }
+
+    private static Stream<String> misspelled(
             Map<String, String> environment, Collection<String> others) {
         var known = new TreeSet<>(others);
         Arrays.stream(NodeOption.values()).forEach(option -> known.addAll(option.variables()));
@@ -61,8 +89,7 @@ public final class OptionVariables {
                 .map(
                         name ->
                                 "ignoring the unknown environment variable %s; %s"
-                                        .formatted(name, NearNames.question(name, known)))
-                .toList();
+                                        .formatted(name, NearNames.question(name, known)));
     }
 
     private static Object value(NodeOption option, String name, String text) {

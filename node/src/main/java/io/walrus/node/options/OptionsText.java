@@ -45,6 +45,7 @@ public final class OptionsText {
         this.source = source;
         this.isOneLine = json.strip().indexOf('\n') < 0;
         try {
+            JsonText.checkUnambiguous(json);
             tree = JSON.readTree(json);
             if (!tree.isObject()) {
                 throw new IllegalArgumentException(
@@ -52,8 +53,8 @@ public final class OptionsText {
             }
             findLines(json);
         } catch (JsonProcessingException unreadable) {
-            throw new IllegalArgumentException(
-                    source + ", " + JsonText.explain(unreadable), unreadable);
+            // Without its cause, whose message quotes the text and may contain the secret.
+            throw new IllegalArgumentException(source + ", " + JsonText.explain(unreadable));
         } catch (IOException impossible) {
             throw new IllegalStateException("cannot read the JSON text", impossible);
         }
@@ -81,6 +82,18 @@ public final class OptionsText {
                     .map(place -> new IllegalArgumentException(place + refused.getMessage()))
                     .orElse(refused);
         }
+    }
+
+    /** Returns the paths that the text sets. */
+    public OptionValues paths() {
+        return OptionValues.of(
+                lines.keySet().stream()
+                        .map(OPTIONS::get)
+                        .filter(option -> option.kind() == NodeOption.Kind.PATH)
+                        .collect(
+                                Collectors.toMap(
+                                        option -> option,
+                                        option -> tree.get(option.key()).asText())));
     }
 
     private void findLines(String json) throws IOException {

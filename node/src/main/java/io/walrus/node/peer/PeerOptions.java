@@ -43,4 +43,9 @@ public record PeerOptions(
     static int recordBytesMax(int ofClients) {
         return frameBytesMax(ofClients) - OVERHEAD_BYTES_MAX;
     }
+
+    @Override
+    public String toString() {
+        return "PeerOptions (hidden, because they contain a token)";
+    }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.walrus.node.NodeOptions;
 import java.io.ByteArrayOutputStream;
@@ -74,6 +75,10 @@ class ConfigurationTest {
                     "allowInsecure": "yes"     | expected true or false for 'allowInsecure'
                     "join": {}                 | expected a list of strings
                     "fsync": "often"           | expected each, none
+                    "reads": "at-most-once"    | 'reads' was already set to another value on line 2
+                    } {"nodeId": 2             | expected the end of the text
+                    }, "nodeId": 2             | expected the end of the text
+                    "clusterSecret":"(hidden)" | got the placeholder
                     "nodeId": null             | omit the option to use its default
                     """)
     void mistakesAreReportedWithFileLineAndCorrection(String line, String told) throws IOException {
@@ -89,12 +94,14 @@ class ConfigurationTest {
 
     @Test
     void environmentVariablesCountWhenTheFileIsChecked() throws IOException {
-        Path file = saved("{\"tokensFile\": \"tokens.json\"}", UTF_8);
+        Files.writeString(directory.resolve("tokens.json"), "{\"tokens\": []}");
+        Path file = saved("{\"tokensFile\": \"~/tokens.json\"}", UTF_8);
 
+        environment = Map.of("HOME", directory.toString());
         assertThat(run("--config", file.toString())).isEqualTo(2);
         assertThat(err.toString(UTF_8)).contains("WALRUS_CLUSTER_SECRET");
 
-        environment = Map.of("WALRUS_CLUSTER_SECRET", "secret");
+        environment = Map.of("WALRUS_CLUSTER_SECRET", "secret", "HOME", directory.toString());
         assertThat(run("--config", file.toString())).isZero();
     }
 
@@ -117,6 +124,86 @@ class ConfigurationTest {
         assertThat(run("--config", file.toString(), "--client-port", "70000")).isEqualTo(2);
 
         assertThat(err.toString(UTF_8)).startsWith("walrus node: client port: expected");
+    }
+
+    @Test
+    void keyThatIsRepeatedWithTheSameValueIsAccepted() throws IOException {
+        Path file = saved("{\"join\": [\"a:1\"], \"join\": [ \"a:1\" ]} // end", UTF_8);
+
+        assertThat(run("--config", file.toString())).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    --http-port=8080                              | --client-port and --http-port are both 8080
+                    --kafka-port=6000 --kafka-host=0.0.0.0        | --raft-port and --kafka-port are both 6000
+                    --tls-cert=~/no.pem --tls-key=~/walrus.json   | no.pem: no such file
+                    --tls-cert=~ --tls-key=~                      | it is a directory
+                    --raft-host=0.0.0.0                           | set a shared secret
+                    --data-dir=~/walrus.json/data                 | it is not a directory
+                    --config=HOME/walrus.json                     | a frame limit of 1 byte
+                    --config=HOME                                 | it is a directory
+                    --log-file=HOME                               | --log-file: cannot write
+                    --warm-up=soon                                | --warm-up must be
+                    --data-dir=$HOME_DIR/data                     | variables are not expanded
+                    --data-dir=                                   | expected a path
+                    """)
+    void configurationThatCannotStartFails(String flags, String told) throws IOException {
+        saved("{\"frameBytesMax\": 0}", UTF_8);
+        environment = Map.of("HOME", directory.toString());
+
+        assertThat(run(flags.replace("=HOME", "=" + directory).split(" "))).isEqualTo(2);
+
+        assertThat(err.toString(UTF_8)).contains(told);
+    }
+
+    @Test
+    void portMayBeUsedOnTwoAddresses() {
+        assertThat(run("--http-port=8080", "--http-host=127.0.0.2")).isZero();
+    }
+
+    @Test
+    void nodeWithAProblemDoesNotCreateItsDataDirectory() {
+        var errors = new PrintStream(err, true, UTF_8);
+        var node = new NodeCommand(Map.of(), errors, errors, (failure, options) -> "started");
+        Path data = directory.resolve("data");
+
+        assertThat(new CommandLine(node).execute("--data-dir=" + data, "--raft-port=8080"))
+                .isEqualTo(1);
+
+        assertThat(err.toString(UTF_8)).contains("are both 8080");
+        assertThat(data).doesNotExist();
+    }
+
+    @Test
+    void relativePathInAFileElsewhereGetsAWarningUnlessItIsOverridden() throws IOException {
+        Path file = saved("{\"dataDir\": \"state/\"}", UTF_8);
+
+        assertThat(run("--config", file.toString())).isZero();
+        assertThat(err.toString(UTF_8))
+                .contains("so it means " + Path.of("state").toAbsolutePath());
+
+        assertThat(run("--config", file.toString(), "--data-dir", "other")).isZero();
+        assertThat(err.toString(UTF_8)).isEmpty();
+    }
+
+    @Test
+    void secretIsPrintedNowhereButSurvivesARoundTrip() {
+        environment = Map.of("WALRUS_CLUSTER_SECRET", "swordfish");
+        NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.clusterSecret = "swordfish");
+
+        assertThat(run()).isZero();
+
+        assertThat(out.toString(UTF_8)).contains("(hidden)").doesNotContain("swordfish");
+        assertThat(options.toString()).doesNotContain("swordfish");
+        assertThat(NodeOptions.fromJson(options.toJson())).isEqualTo(options);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> NodeOptions.fromJson("{\"clusterSecret\": swordfish}"))
+                .withNoCause()
+                .withMessageNotContaining("swordfish");
     }
 
     private int run(String... flags) {

@@ -95,6 +95,7 @@ class EnvironmentTest {
                                 "6"));
 
         assertThat(options.segmentEntriesMax()).isEqualTo(5);
+        assertThat(err.toString(UTF_8)).contains("ignoring WALRUS_SEGMENT_ENTRIES_MAX");
     }
 
     @Test

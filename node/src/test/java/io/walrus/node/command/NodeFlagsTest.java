@@ -54,15 +54,9 @@ class NodeFlagsTest {
 
     @Test
     void flagWithoutValueAndRepeatedListAreUnderstood() {
-        NodeOptions options =
-                printed(
-                        "--http-tls",
-                        "--tls-cert=c",
-                        "--tls-key=k",
-                        "--join=a:1,b:2",
-                        "--initial-peer=c:3");
+        NodeOptions options = printed("--bootstrap", "--join=a:1,b:2", "--initial-peer=c:3");
 
-        assertThat(options.httpTls()).isTrue();
+        assertThat(options.bootstrap()).isTrue();
         assertThat(options.join()).isEqualTo(List.of("a:1", "b:2", "c:3"));
     }
 

@@ -2,6 +2,7 @@ package io.walrus.node.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.command.DoctorCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -25,6 +26,8 @@ class DoctorCommandTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
+    private Map<String, String> environment = Map.of();
+
     @TempDir private Path directory;
 
     @Test
@@ -43,7 +46,7 @@ class DoctorCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"client", "kafka"})
+    @ValueSource(strings = {"client", "http", "kafka"})
     void usedPortIsAProblem(String purpose) throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int exitCode =
@@ -60,6 +63,35 @@ class DoctorCommandTest {
                             "(?m)^hurts +ports +%1$s port .*choose another --%1$s-port"
                                     .formatted(purpose))
                     .containsPattern("[1-9] serious problems? found\\.");
+        }
+    }
+
+    @Test
+    void readsTheFileTheEnvironmentAndTheFlagsAsTheNodeDoes() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Path file =
+                    Files.writeString(
+                            directory.resolve("walrus.json"),
+                            "{\"clientPort\": 0, \"httpPort\": %d}"
+                                    .formatted(taken.getLocalPort()));
+            environment =
+                    Map.of(
+                            "HOME",
+                            directory.toString(),
+                            "WALRUS_CONFIG",
+                            file.toString(),
+                            "WALRUS_DATA_DIR",
+                            "~/data",
+                            "WALRUS_CLUSTER_SECRET",
+                            "between-nodes");
+
+            assertThat(doctor("--tokens", "~/tokens.json")).isEqualTo(1);
+
+            assertThat(text())
+                    .containsPattern("(?m)^hurts +ports +http port .*:" + taken.getLocalPort())
+                    .containsPattern("(?m)^hurts +config +--tokens: ")
+                    .contains(directory.resolve("tokens.json").toString())
+                    .doesNotContain("between-nodes");
         }
     }
 
@@ -121,6 +153,7 @@ class DoctorCommandTest {
     private int doctor(String... arguments) {
         DoctorCommand command =
                 new DoctorCommand(
+                        environment,
                         new PrintStream(out, true, StandardCharsets.UTF_8),
                         new PrintStream(err, true, StandardCharsets.UTF_8),
                         System::nanoTime);

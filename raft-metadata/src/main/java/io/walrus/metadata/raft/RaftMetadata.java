@@ -11,6 +11,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.metadata.raft.lifecycle.ClusterMember;
 import io.walrus.metadata.raft.lifecycle.MemberLifecycle;
+import io.walrus.metadata.raft.lifecycle.StartChecks;
 import io.walrus.metadata.raft.lifecycle.StatusReader;
 import io.walrus.metadata.raft.storage.FormatVersions;
 import io.walrus.metadata.raft.transport.FreePort;
@@ -179,6 +180,16 @@ public final class RaftMetadata implements MetadataService {
      */
     public static void checkFormats(Path dataDir) {
         FormatVersions.check(dataDir);
+    }
+
+    /**
+     * Checks the options as {@link #start} does, without opening anything. This method blocks while
+     * it resolves the Raft host.
+     *
+     * @throws MetadataStartException if a member cannot start with them
+     */
+    public static void checkOptions(RaftMetadataOptions options) {
+        StartChecks.checkOptions(options);
     }
 
     /**

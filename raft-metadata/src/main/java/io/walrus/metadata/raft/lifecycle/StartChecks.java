@@ -14,10 +14,10 @@ import java.util.Optional;
  * What must be right before a member may start: the settings, and whose directory it is. Changes
  * nothing.
  */
-final class StartChecks {
+public final class StartChecks {
     private StartChecks() {}
 
-    static void checkOptions(RaftMetadataOptions options) {
+    public static void checkOptions(RaftMetadataOptions options) {
         if (options.nodeId() < 1) {
             throw new MetadataStartException(
                     "the node id must be at least 1, got " + options.nodeId());

@@ -1,0 +1,172 @@
+package io.walrus.node;
+
+import io.walrus.metadata.raft.MetadataStartException;
+import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.node.options.NodeOption;
+import io.walrus.text.PathText;
+import io.walrus.wal.Backend;
+import io.walrus.wal.Wal;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the reasons why a node cannot start with options that are valid in themselves. It reads the
+ * files that the options name, but opens no port and changes nothing.
+ */
+final class StartProblems {
+
+    /**
+     * @param flag the prefix of the port's flags
+     */
+    private record Listener(String flag, InetAddress host, int port) {
+
+        boolean collidesWith(Listener other) {
+            return port > 0
+                    && port == other.port
+                    && (host.equals(other.host)
+                            || host.isAnyLocalAddress()
+                            || other.host.isAnyLocalAddress());
+        }
+    }
+
+    private final NodeOptions options;
+    private final List<String> problems = new ArrayList<>();
+    private final List<Listener> listeners = new ArrayList<>();
+
+    private StartProblems(NodeOptions options) {
+        this.options = options;
+    }
+
+    static List<String> of(NodeOptions options) {
+        var found = new StartProblems(options);
+        found.checkLimits();
+        found.checkPorts();
+        found.checkRaftAccess();
+        found.checkFiles();
+        found.checkStorage();
+        return List.copyOf(found.problems);
+    }
+
+    /** Refuses a data directory such as {@code ~/data}, which an embedded node does not expand. */
+    static void checkDataDirText(NodeOptions options) {
+        if (!options.dataDir().isEmpty()) {
+            PathText.parse(options.dataDir(), Map.of());
+        }
+    }
+
+    private void checkLimits() {
+        attempt("", options::protocol);
+        if (options.httpPort() != NodeOptions.NO_PORT) {
+            attempt("", options::console);
+        }
+        if (options.storageWorkers() < 1) {
+            problems.add("expected at least 1 storage worker, got " + options.storageWorkers());
+        }
+    }
+
+    private void checkPorts() {
+        checkPort("client", options.clientHost(), options.clientPort());
+        checkPort("raft", options.raftHost(), options.raftPort());
+        checkPort("http", options.httpHost(), options.httpPort());
+        checkPort(
+                "kafka",
+                options.kafkaHost().isEmpty() ? options.clientHost() : options.kafkaHost(),
+                options.kafkaPort());
+    }
+
+    private void checkPort(String flag, String host, int port) {
+        if (port == NodeOptions.NO_PORT) {
+            return;
+        }
+        try {
+            var listener = new Listener(flag, InetAddress.getByName(host), port);
+            for (Listener earlier : listeners) {
+                if (listener.collidesWith(earlier)) {
+                    problems.add(
+                            "--%s-port and --%s-port are both %d; give each its own port"
+                                    .formatted(earlier.flag(), flag, port));
+                }
+            }
+            listeners.add(listener);
+        } catch (UnknownHostException unknown) {
+            problems.add(
+                    "--%s-host: cannot resolve %s; choose an address of this machine"
+                            .formatted(flag, host));
+        }
+    }
+
+    private void checkRaftAccess() {
+        if (listeners.stream().noneMatch(resolved -> resolved.flag().equals("raft"))) {
+            return;
+        }
+        var member =
+                new RaftMetadataOptions()
+                        .nodeId(options.nodeId())
+                        .raftHost(options.raftHost())
+                        .advertiseHost(
+                                Advertised.parse("raft", options.raftAdvertiseHost(), false).host())
+                        .join(options.join())
+                        .sharedSecret(options.clusterSecret())
+                        .allowInsecure(options.allowInsecure());
+        attempt("", () -> RaftMetadata.checkOptions(member));
+    }
+
+    private void checkFiles() {
+        checkReadable(NodeOption.TLS_CERT, options.tlsCert());
+        checkReadable(NodeOption.TLS_KEY, options.tlsKey());
+        checkReadable(NodeOption.TLS_CA, options.tlsCa());
+        checkReadable(NodeOption.TOKENS_FILE, options.tokensFile());
+    }
+
+    private void checkReadable(NodeOption option, String name) {
+        Path file = Path.of(name);
+        if (name.isEmpty() || (Files.isReadable(file) && !Files.isDirectory(file))) {
+            return;
+        }
+        String reason = Files.isDirectory(file) ? "it is a directory" : "permission denied";
+        problems.add(
+                "%s: cannot read %s: %s"
+                        .formatted(
+                                option.flags().get(0),
+                                file.toAbsolutePath(),
+                                Files.notExists(file) ? "no such file" : reason));
+    }
+
+    private void checkStorage() {
+        attempt("--data-dir: ", () -> checkDataDirText(options));
+        Path existing = options.directory().toAbsolutePath();
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        if (!Files.isDirectory(existing)) {
+            problems.add(
+                    "cannot use %s: it is not a directory; choose another --data-dir"
+                            .formatted(existing));
+        } else if (!Files.isWritable(existing) && !Files.isWritable(existing.resolve("log"))) {
+            problems.add(StartFailure.notWritable(existing.toString()));
+        }
+        if (options.backend() == Backend.IO_URING) {
+            Wal.obstacle(Backend.IO_URING)
+                    .ifPresent(why -> problems.add("--storage io-uring is not available: " + why));
+        }
+    }
+
+    private interface Check {
+        void run() throws IOException;
+    }
+
+    private void attempt(String prefix, Check check) {
+        try {
+            check.run();
+        } catch (IOException | IllegalArgumentException | MetadataStartException refused) {
+            problems.add(prefix + refused.getMessage());
+        }
+    }
+}
