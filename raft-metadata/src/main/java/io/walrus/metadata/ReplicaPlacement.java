@@ -3,11 +3,16 @@ package io.walrus.metadata;
 import io.walrus.metadata.MetadataCommand.Placement;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Chooses the replicas of a new segment: its leader and the live nodes that follow it in rotation.
@@ -60,20 +65,55 @@ public final class ReplicaPlacement {
      */
     public static List<Placement> spread(
             ClusterMetadata view, int asked, int leader, int count, Collection<Integer> live) {
+        return spread(view, asked, leader, count, live, List.of());
+    }
+
+    /**
+     * Returns the placements for partitions that are added to a topic. The rotation skips the nodes
+     * that lead more of the topic than others.
+     *
+     * @param leader the node at which the rotation starts
+     * @param existing the partitions that the topic has
+     */
+    public static List<Placement> spread(
+            ClusterMetadata view,
+            int asked,
+            int leader,
+            int count,
+            Collection<Integer> live,
+            List<TopicMetadata> existing) {
+        Map<Integer, Integer> led = new TreeMap<>();
+        withRoom(view, live.isEmpty() ? List.of(leader) : live).forEach(node -> led.put(node, 0));
+        existing.forEach(
+                one -> led.computeIfPresent(one.lastSegment().leaderNode(), (node, n) -> n + 1));
         List<Placement> placements = new ArrayList<>(count);
-        for (int next = leader;
-                placements.size() < count;
-                next = LeaderRotation.next(view, next, live).orElse(leader)) {
-            placements.add(
-                    of(
-                            view,
-                            view.replicasOf(asked),
-                            next,
-                            live,
-                            List.of(),
-                            seed(view, placements.size())));
+        int next = leader - 1;
+        while (placements.size() < count) {
+            int fewest = Collections.min(led.values());
+            List<Integer> due = preferring(led.keySet(), node -> led.get(node) == fewest);
+            next = LeaderRotation.next(next, due).orElseThrow();
+            led.put(next, fewest + 1);
+            long seed = seed(view, placements.size());
+            placements.add(of(view, view.replicasOf(asked), next, live, List.of(), seed));
         }
         return placements;
+    }
+
+    /**
+     * Returns the placement on nodes that a client has chosen, or empty if none of them is live.
+     * The first live one leads, and is listed first as in every placement.
+     */
+    public static Optional<Placement> assigned(List<Integer> nodes, Collection<Integer> live) {
+        return nodes.stream()
+                .filter(live::contains)
+                .findFirst()
+                .map(
+                        leader ->
+                                new Placement(
+                                        leader,
+                                        Stream.concat(Stream.of(leader), nodes.stream())
+                                                .distinct()
+                                                .toList()));
     }
 
     /**

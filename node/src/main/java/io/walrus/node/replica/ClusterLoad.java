@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicLeaders;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.Zones;
@@ -12,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 
 /**
  * What each node stores and leads, according to the metadata. Unlike the size of a log, these sums
@@ -32,6 +34,7 @@ final class ClusterLoad {
      *
      * @param bytes the size of the sealed segments on each node
      * @param led the number of partitions that each node leads, excluding internal topics
+     * @param leadersHash changes with the leaders of the topics that have several partitions
      * @param unmeasured the sealed segments that have no recorded size
      * @param lacking the sealed segments that have too few replicas, and can be repaired
      * @param extra the sealed segments that have too many replicas
@@ -41,6 +44,7 @@ final class ClusterLoad {
             ClusterMetadata view,
             Map<Integer, Long> bytes,
             Map<Integer, Long> led,
+            long leadersHash,
             long unmeasured,
             long lacking,
             long extra,
@@ -61,6 +65,7 @@ final class ClusterLoad {
     private final Map<Integer, Long> led = new HashMap<>();
     private ClusterMetadata counted = ClusterMetadata.EMPTY;
     private int zones;
+    private long leadersHash;
     private long unmeasured;
     private long lacking;
     private long extra;
@@ -102,7 +107,7 @@ final class ClusterLoad {
         if (isAll) {
             bytes.clear();
             led.clear();
-            unmeasured = lacking = extra = misplaced = 0;
+            leadersHash = unmeasured = lacking = extra = misplaced = 0;
             zones = Zones.count(view, view.nodes().keySet());
             view.topics().values().forEach(topic -> add(view, topic, 1));
         } else {
@@ -113,7 +118,14 @@ final class ClusterLoad {
         }
         counted = view;
         return new Sums(
-                view, Map.copyOf(bytes), Map.copyOf(led), unmeasured, lacking, extra, misplaced);
+                view,
+                Map.copyOf(bytes),
+                Map.copyOf(led),
+                leadersHash,
+                unmeasured,
+                lacking,
+                extra,
+                misplaced);
     }
 
     private void add(ClusterMetadata view, TopicMetadata topic, long sign) {
@@ -131,7 +143,12 @@ final class ClusterLoad {
                 extra += holders.size() > wanted ? sign : 0;
             } else if (segment.state() == SegmentState.OPEN && !topic.isInternal()) {
                 led.merge(segment.leaderNode(), sign, Long::sum);
+                leadersHash += TopicLeaders.appliesTo(topic) ? sign * hashOf(topic, segment) : 0;
             }
         }
+    }
+
+    private static long hashOf(TopicMetadata topic, SegmentMetadata open) {
+        return new SplittableRandom((topic.id() << 20) + open.leaderNode()).nextLong();
     }
 }

@@ -7,12 +7,15 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.replica.LeaderBalance.Handover;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Evens out the sealed segments and the leadership of a cluster in the background. There is no
@@ -31,7 +35,7 @@ import java.util.function.Supplier;
  *
  * <p>Rebalancing needs {@link FeatureLevel#OPERATIONS}. An upgrade alone must not raise the level,
  * so a node raises it only if there is work, and it has seen a node join or stay down for long, or
- * the operator has changed the rate.
+ * the operator has changed the rate. The leaders within a topic are balanced at any level.
  *
  * <p>A balanced cluster is recognized by its sums, without a look at the topics. A search that
  * finds nothing is not repeated until the sums or the disks change.
@@ -65,6 +69,7 @@ public final class Rebalancer {
     private final Scheduler scheduler;
     private final BalanceOptions options;
     private final ClusterLoad load = new ClusterLoad();
+    private final InitialPlacements initial = new InitialPlacements();
     private final TraitsPublisher traits;
     private final SegmentMoves moves;
     private final SerialTask checks = new SerialTask(this::check);
@@ -74,12 +79,13 @@ public final class Rebalancer {
     /** The members at the last change; only {@link #onChange} uses it. */
     private Set<Integer> members = Set.of();
 
-    /** The next four fields belong to {@link #checks}. */
+    /** The next five fields belong to {@link #checks}. */
     private Set<Integer> lastLive = Set.of();
 
     private long repairedNanos;
     private int lastSurplus;
     private List<Object> fruitlessForLeaders = List.of();
+    private List<Object> fruitlessForTopics = List.of();
 
     /**
      * The state in which a search found no segments. It and the next four fields belong to {@link
@@ -99,6 +105,7 @@ public final class Rebalancer {
     private volatile String levelObstacle = "";
     private volatile long pendingBytes;
     private volatile long pendingLeaders;
+    private volatile long pendingWithinTopics;
     private volatile long misplaced;
     private volatile boolean isStopped;
 
@@ -142,6 +149,7 @@ public final class Rebalancer {
     /** Notes what has changed. Calls must not overlap, and the first one publishes the zone. */
     public void onChange(ViewChange change) {
         load.onChange(change);
+        initial.observe(change.view(), liveNodes.get(), scheduler.nanoTime());
         if (change.topics().isPresent()) {
             return;
         }
@@ -157,6 +165,7 @@ public final class Rebalancer {
     /** Checks the balance, and starts the work that is due. Call it once per monitor interval. */
     public void monitor() {
         traits.update();
+        initial.observe(metadata.view(), liveNodes.get(), scheduler.nanoTime());
         checks.request();
     }
 
@@ -169,15 +178,16 @@ public final class Rebalancer {
     /** Returns this node's progress, as of its last check. */
     public RebalanceReport report() {
         boolean hasWork = pendingBytes > 0 || pendingLeaders > 0;
+        String waitingFor = obstacle.isEmpty() && hasWork ? levelObstacle : obstacle;
         return new RebalanceReport(
                 pendingBytes,
-                pendingLeaders,
+                Math.max(pendingLeaders, pendingWithinTopics),
                 moves.movedBytes(),
                 moves.movedSegments(),
                 leaderTransfers.sum(),
                 moves.droppedReplicas(),
                 misplaced,
-                !hasWork ? "" : obstacle.isEmpty() ? levelObstacle : obstacle);
+                hasWork || pendingWithinTopics > 0 ? waitingFor : "");
     }
 
     private CompletionStage<?> check() {
@@ -196,11 +206,11 @@ public final class Rebalancer {
                     List<Integer> successors =
                             surplus.subList(0, Math.min(surplus.size(), lastSurplus));
                     lastSurplus = surplus.size();
-                    pendingLeaders = successors.size();
+                    List<Handover> withinTopics = withinTopics(sums, live);
+                    List<Handover> inCluster = inCluster(sums, live, successors);
                     batches.request();
-                    return mayWork()
-                            ? handOver(sums, live, successors)
-                            : CompletableFuture.completedStage(null);
+                    boolean isTopicsTurn = !withinTopics.isEmpty() && obstacle.isEmpty();
+                    return handOver(isTopicsTurn && !isStopped ? withinTopics : inCluster);
                 });
     }
 
@@ -231,33 +241,63 @@ public final class Rebalancer {
                 && metadata.view().featureLevel() >= FeatureLevel.OPERATIONS;
     }
 
-    private CompletionStage<?> handOver(
+    private List<Handover> withinTopics(ClusterLoad.Sums sums, Set<Integer> live) {
+        List<Object> state =
+                List.of(sums.leadersHash(), live, sums.view().traits(), initial.settledVersion());
+        List<Handover> handovers =
+                sums.leadersHash() == 0 || state.equals(fruitlessForTopics)
+                        ? List.of()
+                        : leaderBalance(sums, live).withinTopics();
+        fruitlessForTopics = handovers.isEmpty() ? state : List.of();
+        pendingWithinTopics = handovers.size();
+        return handovers;
+    }
+
+    private List<Handover> inCluster(
             ClusterLoad.Sums sums, Set<Integer> live, List<Integer> successors) {
-        List<Object> state = List.of(sums.misplaced(), sums.led(), live, sums.view().traits());
-        if (successors.isEmpty() && (sums.misplaced() == 0 || state.equals(fruitlessForLeaders))) {
-            return CompletableFuture.completedStage(null);
+        if (!mayWork()) {
+            pendingLeaders = successors.size();
+            return List.of();
         }
-        List<LeaderBalance.Handover> handovers =
-                LeaderBalance.choose(
-                        sums.view(), self, live, successors, store::wasOpened, HANDOVERS_MAX);
+        List<Object> state =
+                List.of(
+                        sums.misplaced(),
+                        sums.led(),
+                        live,
+                        sums.view().traits(),
+                        initial.settledVersion());
+        if (successors.isEmpty() && (sums.misplaced() == 0 || state.equals(fruitlessForLeaders))) {
+            pendingLeaders = 0;
+            return List.of();
+        }
+        LeaderBalance balance = leaderBalance(sums, live);
+        List<Handover> moved = balance.acrossTopics(successors, store.clock().wallMillis());
+        pendingLeaders = moved.size();
+        // Any handover places the replicas again, so no segment needs two.
+        Map<StoredSegment, Handover> handovers = new LinkedHashMap<>();
+        Stream.concat(balance.acrossZones().stream(), moved.stream())
+                .forEach(one -> handovers.put(one.segment(), one));
         fruitlessForLeaders = handovers.isEmpty() ? state : List.of();
-        // Rollover logs and retries its own failures.
+        return List.copyOf(handovers.values());
+    }
+
+    private LeaderBalance leaderBalance(ClusterLoad.Sums sums, Set<Integer> live) {
+        return new LeaderBalance(sums.view(), self, live, store::wasOpened, initial::protects);
+    }
+
+    private CompletionStage<?> handOver(List<Handover> handovers) {
         return CompletableFuture.allOf(
                 handovers.stream()
-                        .map(
-                                one ->
-                                        rollover.handOver(one.segment(), one.successor())
-                                                .thenRun(
-                                                        () ->
-                                                                leaderTransfers.add(
-                                                                        one.successor()
-                                                                                        == self
-                                                                                                .nodeId()
-                                                                                ? 0
-                                                                                : 1))
-                                                .exceptionally(failure -> null)
-                                                .toCompletableFuture())
+                        .limit(HANDOVERS_MAX)
+                        .map(one -> handOver(one).toCompletableFuture())
                         .toArray(CompletableFuture[]::new));
+    }
+
+    /** Rollover logs and retries its own failures. */
+    private CompletionStage<Void> handOver(Handover one) {
+        return rollover.handOver(one.segment(), one.successor())
+                .thenRun(() -> leaderTransfers.add(one.successor() == self.nodeId() ? 0 : 1))
+                .exceptionally(failure -> null);
     }
 
     private CompletionStage<?> runBatch() {

@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand.AddPartitions;
@@ -24,6 +25,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -81,6 +83,21 @@ public final class TopicAdmin {
             int replicas,
             Optional<RetentionRule> retention,
             Map<String, String> settings) {
+        return create(topic, partitions, replicas, retention, settings, List.of());
+    }
+
+    /**
+     * As the other overload, on nodes that the client has chosen.
+     *
+     * @param assigned the placement of each partition, or empty to leave them to the cluster
+     */
+    public CompletionStage<Result> create(
+            String topic,
+            int partitions,
+            int replicas,
+            Optional<RetentionRule> retention,
+            Map<String, String> settings,
+            List<Placement> assigned) {
         SortedMap<String, String> checked;
         try {
             checked = TopicSettings.checked(settings);
@@ -97,6 +114,8 @@ public final class TopicAdmin {
                                 : propose(
                                         partitions,
                                         replicas,
+                                        List.of(),
+                                        assigned,
                                         placements ->
                                                 new CreatePartitionedTopic(
                                                         topic,
@@ -109,12 +128,21 @@ public final class TopicAdmin {
 
     /** Raises the number of a topic's partitions to {@code count}. */
     public CompletionStage<Result> grow(String topic, int count) {
+        return grow(topic, count, List.of());
+    }
+
+    /**
+     * As the other overload, on nodes that the client has chosen.
+     *
+     * @param assigned the placement of each new partition, or empty to leave them to the cluster
+     */
+    public CompletionStage<Result> grow(String topic, int count, List<Placement> assigned) {
         try {
             requireBetween("partitions", 1, count, TopicName.PARTITIONS_MAX);
         } catch (IllegalArgumentException invalid) {
             return badRequest(invalid);
         }
-        return grow(topic, count, ATTEMPTS_MAX);
+        return grow(topic, count, assigned, ATTEMPTS_MAX);
     }
 
     /** Answers PARTS: creates the topic, or adds partitions if it exists. */
@@ -138,7 +166,8 @@ public final class TopicAdmin {
                 .thenApply(Result::reply);
     }
 
-    private CompletionStage<Result> grow(String topic, int count, int attemptsLeft) {
+    private CompletionStage<Result> grow(
+            String topic, int count, List<Placement> assigned, int attemptsLeft) {
         return attemptsLeft == 0
                 ? done(Result.failed(contended(topic)))
                 : afterCatchingUp(
@@ -146,7 +175,7 @@ public final class TopicAdmin {
                         () ->
                                 metadata.view()
                                         .topic(topic)
-                                        .map(known -> grow(known, count, attemptsLeft))
+                                        .map(known -> grow(known, count, assigned, attemptsLeft))
                                         .orElseGet(
                                                 () ->
                                                         done(
@@ -155,7 +184,8 @@ public final class TopicAdmin {
                                                                                 topic)))));
     }
 
-    private CompletionStage<Result> grow(TopicMetadata topic, int count, int attemptsLeft) {
+    private CompletionStage<Result> grow(
+            TopicMetadata topic, int count, List<Placement> assigned, int attemptsLeft) {
         if (count == topic.partitions()) {
             return done(Result.EXISTED);
         }
@@ -165,12 +195,18 @@ public final class TopicAdmin {
                             .formatted(topic.name(), topic.partitions(), count);
             return done(new Result(Status.FEWER, new Reply.Err(ErrorCode.BAD_REQUEST, message)));
         }
+        int added = count - topic.partitions();
+        if (!assigned.isEmpty() && assigned.size() != added) {
+            return done(Result.failed(contended(topic.name())));
+        }
         return propose(
-                count - topic.partitions(),
+                added,
                 topic.replicas(),
+                metadata.view().partitionsOf(topic.name()),
+                assigned,
                 placements ->
                         new AddPartitions(topic.name(), topic.id(), topic.partitions(), placements),
-                () -> grow(topic.name(), count, attemptsLeft - 1));
+                () -> grow(topic.name(), count, assigned, attemptsLeft - 1));
     }
 
     /** Another node may just have created, grown or deleted the topic. */
@@ -198,24 +234,29 @@ public final class TopicAdmin {
     private CompletionStage<Result> propose(
             int added,
             int replicas,
-            Function<List<MetadataCommand.Placement>, MetadataCommand> command,
+            List<TopicMetadata> existing,
+            List<Placement> assigned,
+            Function<List<Placement>, MetadataCommand> command,
             Supplier<CompletionStage<Result>> ifOutdated) {
         Optional<Reply.Err> refusal = changes.refusalToAdd(added);
         if (refusal.isPresent()) {
             return done(Result.failed(refusal.get()));
         }
-        return changes.proposeWithLeader(
-                        leader ->
-                                command.apply(
-                                        ReplicaPlacement.spread(
-                                                metadata.view(),
-                                                replicas,
-                                                leader,
-                                                added,
-                                                liveNodes.get())))
-                .thenCompose(
-                        outcome ->
-                                isOutdated(outcome) ? ifOutdated.get() : done(resultOf(outcome)));
+        IntFunction<List<Placement>> spread =
+                leader ->
+                        ReplicaPlacement.spread(
+                                metadata.view(),
+                                replicas,
+                                leader,
+                                added,
+                                liveNodes.get(),
+                                existing);
+        CompletionStage<Outcome> proposed =
+                assigned.isEmpty()
+                        ? changes.proposeWithLeader(leader -> command.apply(spread.apply(leader)))
+                        : metadata.propose(command.apply(assigned));
+        return proposed.thenCompose(
+                outcome -> isOutdated(outcome) ? ifOutdated.get() : done(resultOf(outcome)));
     }
 
     private static boolean isOutdated(Outcome outcome) {

@@ -14,6 +14,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
@@ -78,7 +79,7 @@ public final class Rollover {
      */
     private final Map<StoredSegment, Long> frozen = new ConcurrentHashMap<>();
 
-    /** The next leaders that {@link #handOver} has chosen. */
+    /** The next leaders that {@link #handOver} and {@link #leave} have chosen. */
     private final Map<SegmentId, Integer> successors = new ConcurrentHashMap<>();
 
     private final Predicate<Leadership> isBlocking = this::isBlocking;
@@ -135,12 +136,22 @@ public final class Rollover {
         if (led.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        successor.ifPresent(node -> successors.put(id, node));
+        // An ordinary rollover may choose this node again.
+        ClusterMetadata view = metadata.view();
+        OptionalInt other =
+                successor.isPresent()
+                        ? successor
+                        : view.topic(id.topic())
+                                .map(
+                                        topic ->
+                                                LeaderRotation.successor(
+                                                        view, topic, liveNodes.get()))
+                                .orElse(successor);
+        other.ifPresent(node -> successors.put(id, node));
         boolean isLogStopped = store.writeFault().filter(WriteFault::stopsLog).isPresent();
         CompletionStage<Void> left =
                 isLogStopped ? leaveWithoutLog(led.get()) : rollOrGiveUp(led.get());
-        return left.whenComplete(
-                (done, failure) -> successor.ifPresent(node -> successors.remove(id)));
+        return left.whenComplete((done, failure) -> other.ifPresent(node -> successors.remove(id)));
     }
 
     /**
@@ -408,7 +419,7 @@ public final class Rollover {
                 ? CompletableFuture.completedStage(new Outcome.Applied(0, false))
                 : metadata.propose(
                         new MetadataCommand.BeginSeal(
-                                id, led.epoch(), Optional.of(next(id, avoided))));
+                                id, led.epoch(), Optional.of(next(id, avoided, false))));
     }
 
     /**
@@ -465,23 +476,30 @@ public final class Rollover {
                         segment, ours.epoch(), self.storeId(), count, place, Optional.of(next));
     }
 
-    /** The live node behind this one leads next, and those behind it have the other replicas. */
     private Placement next(SegmentId segment) {
-        return next(segment, Set.of());
+        return next(segment, Set.of(), true);
     }
 
-    private Placement next(SegmentId segment, Set<Integer> avoided) {
+    /**
+     * @param mayStay whether this node is as good a leader as any other
+     */
+    private Placement next(SegmentId segment, Set<Integer> avoided, boolean mayStay) {
         var live = new HashSet<Integer>(liveNodes.get());
         live.removeAll(avoided);
         ClusterMetadata view = metadata.view();
+        TopicMetadata topic = view.topics().get(segment.topic());
+        if (topic == null) {
+            return Placement.single(self.nodeId());
+        }
         Integer chosen = successors.get(segment);
-        int next =
-                chosen != null && live.contains(chosen) && !view.isDraining(chosen)
-                        ? chosen
-                        : LeaderRotation.next(view, self.nodeId(), live).orElse(self.nodeId());
-        return view.topic(segment.topic())
-                .map(topic -> ReplicaPlacement.next(view, topic, next, live))
-                .orElse(Placement.single(next));
+        if (chosen != null && live.contains(chosen) && !view.isDraining(chosen)) {
+            return ReplicaPlacement.next(view, topic, chosen, live);
+        }
+        OptionalInt next =
+                mayStay
+                        ? LeaderRotation.atRollover(view, topic, live)
+                        : LeaderRotation.successor(view, topic, live);
+        return ReplicaPlacement.next(view, topic, next.orElse(self.nodeId()), live);
     }
 
     /**

@@ -243,9 +243,9 @@ public final class Takeovers {
                 continue;
             }
             SegmentId id = new SegmentId(topic.name(), open.get().number());
-            OptionalInt next = LeaderRotation.next(view, open.get().leaderNode(), live);
-            if (next.isPresent() && !sealing.contains(id)) {
-                Placement placement = ReplicaPlacement.next(view, topic, next.getAsInt(), live);
+            if (!sealing.contains(id)) {
+                int next = LeaderRotation.successor(view, topic, live).orElseThrow();
+                Placement placement = ReplicaPlacement.next(view, topic, next, live);
                 seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));
             }
         }

@@ -1,0 +1,265 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.routing.TopicAdmin;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Who leads the partitions of each topic. {@code -Dwalrus.seed=N} varies the runs. */
+final class LeaderBalanceSimulationTest {
+    private static final int SEGMENT_ENTRIES = 4;
+    private static final int SETTLE_MILLIS = 15_000;
+
+    private final Timeline time = new Timeline(Long.getLong("walrus.seed", 1), Optional.empty());
+    private final Map<String, List<String>> written = new TreeMap<>();
+
+    @Test
+    void rolloversKeepATopicEven() {
+        run(
+                3,
+                Setup.Rebalancing.OFF,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    create(cluster, "orders", 6, List.of());
+                    for (int round = 0; round < 8; round++) {
+                        List<String> some =
+                                names(cluster, "orders").stream()
+                                        .filter(name -> time.chance(0.5))
+                                        .toList();
+                        write(clients, some, SEGMENT_ENTRIES);
+                        assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
+                    }
+                });
+    }
+
+    @Test
+    void topicStaysEvenWhenANodeFailsOrStopsAndWhenItReturns() {
+        run(
+                3,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    create(cluster, "orders", 6, List.of());
+                    write(clients, names(cluster, "orders"), 1);
+
+                    cluster.machine(3).kill();
+                    time.runFor(5_000);
+                    assertThat(shares(cluster, "orders")).containsExactly(3, 3, 0);
+                    cluster.machine(3).start();
+                    time.runFor(SETTLE_MILLIS);
+                    assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
+
+                    cluster.machine(2).shutDown();
+                    time.runFor(5_000);
+                    assertThat(shares(cluster, "orders")).containsExactly(3, 0, 3);
+                    cluster.machine(2).start();
+                    time.runFor(SETTLE_MILLIS);
+                    assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
+                    assertThat(cluster.consensus.state().featureLevel())
+                            .isLessThan(FeatureLevel.OPERATIONS);
+                });
+    }
+
+    @Test
+    void topicsAndClusterBecomeEvenAfterFaultsAndThenRest() {
+        run(
+                5,
+                Setup.Rebalancing.REQUESTED,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    cluster.machine(5).kill();
+                    time.runFor(3_000);
+                    List<Integer> sizes = List.of(1, 2, 2, 3, 5, 7);
+                    for (int i = 0; i < sizes.size(); i++) {
+                        create(cluster, "topic-" + i, sizes.get(i), List.of());
+                    }
+                    cluster.machine(5).start();
+                    new Faults(cluster).runFor(5_000);
+                    new Convergence(cluster).await();
+                    time.runFor(SETTLE_MILLIS);
+                    long transfers = transfers(cluster);
+                    time.runFor(5_000);
+
+                    assertThat(transfers(cluster)).isEqualTo(transfers);
+                    for (int i = 0; i < sizes.size(); i++) {
+                        List<Integer> shares = shares(cluster, "topic-" + i);
+                        assertThat(Collections.max(shares) - Collections.min(shares))
+                                .as("topic-%d: %s", i, shares)
+                                .isLessThanOrEqualTo(1);
+                    }
+                    assertThat(shares(cluster, cluster.consensus.state().topics().values()))
+                            .containsOnly(4);
+                });
+    }
+
+    @Test
+    void assignedPartitionsStayForFiveMinutes() {
+        run(
+                3,
+                Setup.Rebalancing.REQUESTED,
+                3,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    var onTwo = new Placement(2, List.of(2, 1, 3));
+                    create(cluster, "orders", 3, Collections.nCopies(3, onTwo));
+
+                    time.runFor(295_000);
+                    assertThat(shares(cluster, "orders")).containsExactly(0, 3, 0);
+
+                    time.runFor(320_000);
+                    assertThat(shares(cluster, "orders")).containsExactly(1, 1, 1);
+                });
+    }
+
+    @Test
+    void busyTopicRotatesWithoutBeingSentBack() {
+        run(
+                3,
+                Setup.Rebalancing.REQUESTED,
+                3,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    create(cluster, "busy", 1, List.of());
+                    create(cluster, "quiet", 1, List.of());
+                    write(clients, List.of("quiet"), SEGMENT_ENTRIES + 1);
+                    write(clients, List.of("busy"), 1);
+
+                    for (int segment = 0; segment < 6; segment++) {
+                        write(clients, List.of("busy"), SEGMENT_ENTRIES);
+                        time.runFor(4_000);
+                    }
+                    assertThat(transfers(cluster)).isZero();
+
+                    // With pauses after each rollover, the topic looks idle when it arrives.
+                    write(clients, List.of("busy"), SEGMENT_ENTRIES - 1);
+                    int first = partitions(cluster, "busy").get(0).lastSegment().number();
+                    for (int segment = 0; segment < 6; segment++) {
+                        time.runFor(4_000);
+                        write(clients, List.of("busy"), SEGMENT_ENTRIES);
+                    }
+                    assertThat(partitions(cluster, "busy").get(0).segmentLeaders().tailMap(first))
+                            .containsValues(1, 2, 3);
+                });
+    }
+
+    /** Runs the steps, and then reads everything back. Zones raise the feature level to 8. */
+    private void run(int nodes, Setup.Rebalancing rebalancing, int zones, Consumer<Clients> steps) {
+        ProductionLog.diverted(
+                () -> {
+                    ProductionLog.follow(time);
+                    var setup =
+                            new Setup(
+                                    nodes,
+                                    FsyncPolicy.each(),
+                                    Backend.MAPPED,
+                                    SEGMENT_ENTRIES,
+                                    Setup.Risk.NONE,
+                                    rebalancing,
+                                    zones);
+                    var clients = new Clients(new Cluster(time, setup));
+                    clients.cluster.growTo(nodes);
+                    new Convergence(clients.cluster).await();
+                    time.runFor(3_000);
+                    steps.accept(clients);
+                    written.forEach(
+                            (topic, entries) ->
+                                    assertThat(
+                                                    new TopicClients(clients, topic)
+                                                            .readAll(clients.cluster.machine(1)))
+                                            .extracting(entry -> entry.value())
+                                            .isEqualTo(entries));
+                    return nodes;
+                });
+        assertThat(time.failures()).isEmpty();
+    }
+
+    private void create(Cluster cluster, String topic, int partitions, List<Placement> assigned) {
+        Node node = cluster.machine(1).running().orElseThrow();
+        var status = new CompletableFuture<TopicAdmin.Status>();
+        node.process()
+                .run(
+                        () ->
+                                node.plane()
+                                        .router()
+                                        .topics()
+                                        .create(
+                                                topic,
+                                                partitions,
+                                                0,
+                                                Optional.empty(),
+                                                Map.of(),
+                                                assigned)
+                                        .thenAccept(result -> status.complete(result.status())));
+        time.runUntil(status::isDone, Node.RPC_MILLIS);
+        assertThat(status).isCompletedWithValue(TopicAdmin.Status.CHANGED);
+    }
+
+    private void write(Clients clients, List<String> partitions, int count) {
+        Clients.Session session = clients.connect(clients.cluster.machine(1));
+        for (int i = 0; i < count; i++) {
+            List<Future<Reply>> replies = new ArrayList<>();
+            for (String name : partitions) {
+                List<String> entries = written.computeIfAbsent(name, none -> new ArrayList<>());
+                String entry = name + " " + entries.size();
+                entries.add(entry);
+                replies.add(
+                        session.send(
+                                new Command.Append(
+                                        name.contains("@") ? name : name + "@0",
+                                        Buffer.buffer(entry))));
+            }
+            replies.forEach(
+                    reply -> assertThat(clients.await(reply)).isInstanceOf(Reply.Place.class));
+        }
+        time.runFor(500);
+    }
+
+    private static long transfers(Cluster cluster) {
+        return cluster.serving().stream()
+                .mapToLong(node -> node.plane().rebalancing().leaderTransfers())
+                .sum();
+    }
+
+    private static List<Integer> shares(Cluster cluster, String topic) {
+        return shares(cluster, partitions(cluster, topic));
+    }
+
+    /** Returns how many of the partitions each node leads, in the order of the nodes. */
+    private static List<Integer> shares(Cluster cluster, Collection<TopicMetadata> partitions) {
+        List<Integer> leaders =
+                partitions.stream().map(one -> one.lastSegment().leaderNode()).toList();
+        return IntStream.rangeClosed(1, cluster.machines.size())
+                .mapToObj(node -> Collections.frequency(leaders, node))
+                .toList();
+    }
+
+    private static List<String> names(Cluster cluster, String topic) {
+        return partitions(cluster, topic).stream().map(TopicMetadata::name).toList();
+    }
+
+    private static List<TopicMetadata> partitions(Cluster cluster, String topic) {
+        return cluster.consensus.state().partitionsOf(topic);
+    }
+}
