@@ -57,8 +57,6 @@ spec:
   replicas: 3
   # No node is ready without a majority, so an ordered start would wait for the first pod forever.
   podManagementPolicy: Parallel
-  # Gives a restarted node time to catch up before a rolling update stops the next one.
-  minReadySeconds: 30
   selector:
     matchLabels: {app.kubernetes.io/name: walrus}
   template:
@@ -103,8 +101,10 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # Change cluster.local if your cluster has another domain. A name without it would first be sent to the
+            # upstream DNS server, and would not resolve if that server does not answer.
             - name: DOMAIN
-              value: walrus-nodes.$(POD_NAMESPACE).svc
+              value: walrus-nodes.$(POD_NAMESPACE).svc.cluster.local
             - name: WALRUS_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: walrus, key: cluster-secret}}
             # Node 1 creates the cluster only if all of these nodes report that they belong to none. If it loses its
@@ -138,8 +138,10 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 360
+          # A rolling update or an eviction stops the next pod as soon as this probe succeeds. minReadySeconds is no
+          # substitute, because many versions of Kubernetes ignore it with the Parallel policy.
           readinessProbe:
-            httpGet: {path: /health/ready, port: http}
+            httpGet: {path: /health/caught-up, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2

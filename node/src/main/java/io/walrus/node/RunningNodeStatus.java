@@ -174,6 +174,12 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
+    public CompletionStage<Optional<String>> catchUp() {
+        return health.map(HealthCheck::catchUp)
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.of("it is starting")));
+    }
+
+    @Override
     public CompletionStage<NodeCondition> condition() {
         return health.orElseThrow().condition();
     }

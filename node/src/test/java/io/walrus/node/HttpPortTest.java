@@ -73,6 +73,8 @@ class HttpPortTest {
         await().untilAsserted(() -> assertThat(get("/health/ready").statusCode()).isEqualTo(200));
         assertThat(json("/health/ready").get("sentence").asText())
                 .isEqualTo("Node 1 is ready; it is a cluster of one; 0 topics.");
+        await().until(() -> get("/health/caught-up").statusCode() == 200);
+        assertThat(json("/health/caught-up")).isEqualTo(json("/health/ready"));
     }
 
     @Test

@@ -75,11 +75,19 @@ final class NodeHealthCheck implements HealthCheck.Member {
 
     /** Runs the cluster until this node has its verdict. */
     Verdict verdict() {
-        CompletableFuture<Verdict> verdict = check.verdict().toCompletableFuture();
-        if (!time.runUntil(verdict::isDone, 2 * Node.RPC_MILLIS)) {
+        return await(check.verdict().toCompletableFuture());
+    }
+
+    /** Runs the cluster until this node knows whether it has caught up. */
+    boolean hasCaughtUp() {
+        return await(check.catchUp().toCompletableFuture()).isEmpty();
+    }
+
+    private <T> T await(CompletableFuture<T> answer) {
+        if (!time.runUntil(answer::isDone, 2 * Node.RPC_MILLIS)) {
             throw new AssertionError("node " + id() + " has not finished its health check");
         }
-        return verdict.join();
+        return answer.join();
     }
 
     NodeMemory memory() {

@@ -87,7 +87,9 @@ final class HttpRequests {
 
     /** Health checks of Kubernetes and load balancers send no token. */
     private static boolean isOpen(String path) {
-        return path.equals("/health/live") || path.equals("/health/ready");
+        return path.equals("/health/live")
+                || path.equals("/health/ready")
+                || path.equals("/health/caught-up");
     }
 
     private void refuseAboveLimit(HttpAnswer answer) {
@@ -144,14 +146,17 @@ final class HttpRequests {
                                     text -> answer.send("text/plain; version=0.0.4", text),
                                     answer::failed);
             case "/health/live" -> answer.json(200, "{\"live\":true}");
-            case "/health/ready" -> health(answer);
+            case "/health/ready" -> health(reports.health(), answer);
+            case "/health/caught-up" ->
+                    Future.fromCompletionStage(
+                                    reports.healthOnceCaughtUp(), vertx.getOrCreateContext())
+                            .onComplete(health -> health(health, answer), answer::failed);
             default -> file(path, answer);
         }
     }
 
-    private void health(HttpAnswer answer) {
-        NodeHealth health = reports.health();
-        answer.json(health.ready() ? 200 : 503, reports.healthReport());
+    private void health(NodeHealth health, HttpAnswer answer) {
+        answer.json(health.ready() ? 200 : 503, reports.healthReport(health));
     }
 
     private void file(String path, HttpAnswer answer) {
@@ -161,7 +166,7 @@ final class HttpRequests {
         } else {
             answer.problem(
                     404,
-                    "not found; the available paths are /, /metrics, /health/live, /health/ready"
+                    "not found; the available paths are /, /metrics, /health/live|ready|caught-up"
                             + " and "
                             + API
                             + "health|node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");

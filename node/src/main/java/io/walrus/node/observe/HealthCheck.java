@@ -17,6 +17,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -65,6 +66,8 @@ public final class HealthCheck {
     private final Executor worker;
     private final TopicFaults topics = new TopicFaults();
     private final SharedRounds<Verdict> rounds = new SharedRounds<>(this::round);
+    private final SharedRounds<Optional<String>> catchUps = new SharedRounds<>(this::catchUpRound);
+    private volatile boolean hasCaughtUp;
 
     /**
      * @param worker runs the work that may visit many topics; it must not depend on the disk
@@ -84,6 +87,14 @@ public final class HealthCheck {
     /** Completes with a verdict whose facts are all newer than this call. */
     public CompletionStage<Verdict> verdict() {
         return rounds.next();
+    }
+
+    /**
+     * Completes with what this node still needs in order to {@linkplain CatchUp catch up}. Once
+     * that is nothing, it stays so until the node restarts.
+     */
+    public CompletionStage<Optional<String>> catchUp() {
+        return hasCaughtUp ? CompletableFuture.completedStage(Optional.empty()) : catchUps.next();
     }
 
     /** This node's own condition, which it reports to the node that makes a check. */
@@ -137,24 +148,41 @@ public final class HealthCheck {
                 .anyMatch(use -> parts.memory().budget(use).waiting() > 0);
     }
 
-    private CompletionStage<Verdict> round() {
+    /** The condition of every member, starting with this node. */
+    private CompletionStage<List<NodeCondition>> conditions() {
         List<CompletableFuture<NodeCondition>> others =
                 self.view().nodes().values().stream()
                         .filter(node -> node.id() != self.id())
                         .map(this::ask)
                         .toList();
+        Stream<NodeCondition> answers = others.stream().map(CompletableFuture::join);
         return CompletableFuture.allOf(others.toArray(CompletableFuture<?>[]::new))
                 .thenCompose(answered -> condition())
-                .thenApplyAsync(
-                        own -> decide(own, others.stream().map(CompletableFuture::join)), worker);
+                .thenApply(own -> Stream.concat(Stream.of(own), answers).toList());
     }
 
-    private Verdict decide(NodeCondition own, Stream<NodeCondition> others) {
+    private CompletionStage<Verdict> round() {
+        return conditions().thenApplyAsync(this::decide, worker);
+    }
+
+    private CompletionStage<Optional<String>> catchUpRound() {
+        return conditions().thenApplyAsync(this::decideCatchUp, worker);
+    }
+
+    private Optional<String> decideCatchUp(List<NodeCondition> nodes) {
+        Optional<String> awaited = CatchUp.awaited(self.id(), nodes, self.view(), self.liveNodes());
+        if (awaited.isEmpty()) {
+            hasCaughtUp = true;
+        }
+        return awaited;
+    }
+
+    private Verdict decide(List<NodeCondition> conditions) {
         ClusterMetadata view = self.view();
         ReplicaCounts replicas = self.replicaCounts();
         return Verdict.of(
-                own,
-                Stream.concat(Stream.of(own), others).toList(),
+                conditions.get(0),
+                conditions,
                 view,
                 replicas.segments() - replicas.lagging(),
                 nodes -> topics.in(view, nodes));

@@ -10,6 +10,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupReport;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -109,13 +110,25 @@ public final class HttpReports {
         return NodeHealth.of(status);
     }
 
-    /** The health as JSON. */
-    public String healthReport() {
-        return text(healthNode());
+    /** The same, but a node that has not caught up since its start is not ready either. */
+    public CompletionStage<NodeHealth> healthOnceCaughtUp() {
+        NodeHealth health = health();
+        return health.ready()
+                ? status.catchUp()
+                        .thenApply(awaited -> awaited.map(this::catchingUp).orElse(health))
+                : CompletableFuture.completedStage(health);
     }
 
-    private ObjectNode healthNode() {
-        NodeHealth health = health();
+    private NodeHealth catchingUp(String awaited) {
+        return NodeHealth.of(status, List.of("it has not caught up, because " + awaited));
+    }
+
+    /** The health as JSON. */
+    public String healthReport(NodeHealth health) {
+        return text(healthNode(health));
+    }
+
+    private ObjectNode healthNode(NodeHealth health) {
         ObjectNode report = NODES.objectNode();
         report.put("ready", health.ready());
         report.put("sentence", health.sentence());
@@ -134,7 +147,7 @@ public final class HttpReports {
 
     /** This node: who it is, its disk, its log, its lease. */
     public String node() {
-        return text(NodeReport.of(status, healthNode()));
+        return text(NodeReport.of(status, healthNode(health())));
     }
 
     /** The members and how the metadata group stands. */
@@ -230,7 +243,7 @@ public final class HttpReports {
         recordEvents();
         ObjectNode report = NODES.objectNode();
         List<MetricHistory.Sample> samples = history.samples();
-        report.set("node", NodeReport.of(status, healthNode()));
+        report.set("node", NodeReport.of(status, healthNode(health())));
         report.set("cluster", ClusterReport.of(status));
         report.set("replicas", replicasNode());
         TopicCensus.Counts counts = status.topicCounts();

@@ -34,6 +34,10 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
                     "this node has no lease and cannot write, because its heartbeats do not reach"
                             + " the metadata leader");
         }
+        return of(node, problems);
+    }
+
+    static NodeHealth of(NodeStatus node, List<String> problems) {
         return new NodeHealth(problems.isEmpty(), problems, sentence(node, problems));
     }
 

@@ -70,6 +70,9 @@ public interface NodeStatus {
     /** Checks the whole cluster; see {@link HealthCheck#verdict}. */
     CompletionStage<Verdict> verdict();
 
+    /** What the node still waits for since its start; see {@link HealthCheck#catchUp}. */
+    CompletionStage<Optional<String>> catchUp();
+
     /** This node's part of such a check; the client port must be open. */
     CompletionStage<NodeCondition> condition();
 

@@ -14,6 +14,7 @@ import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
@@ -40,6 +41,11 @@ final class FakeNodeStatus implements NodeStatus {
     RebalanceReport rebalancing = RebalanceReport.IDLE;
 
     Verdict verdict = new Verdict(1, List.of(), List.of());
+
+    @Override
+    public CompletionStage<Optional<String>> catchUp() {
+        return CompletableFuture.completedStage(Optional.empty());
+    }
 
     @Override
     public CompletionStage<Verdict> verdict() {

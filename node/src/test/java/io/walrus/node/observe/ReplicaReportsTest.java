@@ -129,7 +129,7 @@ class ReplicaReportsTest {
 
         assertThat(http.health().ready()).isTrue();
         assertThat(http.health().sentence()).endsWith("; 1 segment has too few replicas.");
-        assertThat(json(http.healthReport()).get("segmentsWithTooFewReplicas").asInt())
+        assertThat(json(http.healthReport(http.health())).get("segmentsWithTooFewReplicas").asInt())
                 .isEqualTo(1);
     }
 
