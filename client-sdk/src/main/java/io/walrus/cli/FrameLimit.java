@@ -16,11 +16,16 @@ import java.util.Optional;
  * The longest request that a server accepts, and what follows from that for an import.
  *
  * @param marginBytes see {@link FrameParser#MARGIN_BYTES}; 0 for a server of an earlier release
+ * @param recordBytesMax see {@link FrameParser#RECORD_BYTES_MAX}; 0 for a server before 0.3.0
  */
-record FrameLimit(int bytesMax, int marginBytes) {
+record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
 
     /** Room for the header of any request that carries entries, also between nodes. */
     private static final int HEADER_BYTES_MAX = 1 << 10;
+
+    FrameLimit(int bytesMax, int marginBytes) {
+        this(bytesMax, marginBytes, 0);
+    }
 
     /** Reads the reply to HELLO. */
     static FrameLimit of(Reply hello) {
@@ -28,12 +33,24 @@ record FrameLimit(int bytesMax, int marginBytes) {
                 hello instanceof Reply.Json text ? StateTable.parse(text) : new JsonObject();
         return new FrameLimit(
                 json.getInteger("frame_bytes_max", FrameParser.FRAME_BYTES_MAX),
-                Math.min(FrameParser.MARGIN_BYTES, json.getInteger("frame_margin_bytes", 0)));
+                Math.min(FrameParser.MARGIN_BYTES, json.getInteger("frame_margin_bytes", 0)),
+                Math.min(FrameParser.RECORD_BYTES_MAX, json.getInteger("record_bytes_max", 0)));
     }
 
     boolean admits(Command command) {
         int margin = Math.min(marginBytes, CommandWriter.marginBytes(command));
-        return CommandWriter.bodyBytesMax(command) <= bytesMax + margin;
+        return CommandWriter.bodyBytesMax(command)
+                <= (margin > 0 ? entryBytesMax() : bytesMax) + margin;
+    }
+
+    /** The size of the largest entry that can be imported or restored, without the margin. */
+    int entryBytesMax() {
+        return Math.max(bytesMax, recordBytesMax);
+    }
+
+    /** Whether an entry of a backup fits into a request. */
+    boolean admitsStored(int entryBytes) {
+        return entryBytes <= entryBytesMax() - HEADER_BYTES_MAX + marginBytes;
     }
 
     /** How many bytes the entries of a batch may take together, with their lengths. */
@@ -61,7 +78,7 @@ record FrameLimit(int bytesMax, int marginBytes) {
                                         - record.payload().length()
                                         + withoutLetterHeaders(record.payload()).length(),
                                 entry.length() + HEADER_BYTES_MAX - marginBytes);
-        if (needed > bytesMax) {
+        if (needed > entryBytesMax()) {
             throw new IllegalArgumentException(
                     ("the entry is %d bytes long and requires a frameBytesMax of"
                                     + " at least %d, but the nodes use %d; raise it%s")

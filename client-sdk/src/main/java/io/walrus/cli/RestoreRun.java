@@ -44,6 +44,10 @@ final class RestoreRun {
     private final BlockStore store;
     private final RestoredTopics topics;
     private final CliStreams streams;
+
+    /** Lets one thread at a time send an entry beyond the frame limit. */
+    private final Object largeLoads = new Object();
+
     private String restoreId = "";
 
     RestoreRun(
@@ -197,7 +201,7 @@ final class RestoreRun {
     }
 
     private void checkFits(int entryBytes) {
-        if (entryBytes > limit.batchBytesMax() + limit.marginBytes()) {
+        if (!limit.admitsStored(entryBytes)) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "the backup has an entry of %d bytes, but the nodes accept requests of only %d; restart them with a higher frameBytesMax"
@@ -242,7 +246,7 @@ final class RestoreRun {
         int rewinds = 0;
         while (offset < segment.count()) {
             JsonObject reply =
-                    calls.json(
+                    send(
                             new BackupCommand.Load(
                                     part.name(),
                                     part.id(),
@@ -263,6 +267,16 @@ final class RestoreRun {
             segment.json()
                     .put("holders", reply.getJsonArray("holders"))
                     .put("size", reply.getJsonObject("size"));
+        }
+    }
+
+    /** A few of the largest entries at once would exceed what a client may have in flight. */
+    private JsonObject send(BackupCommand.Load load) {
+        if (load.entryBytes() <= limit.bytesMax()) {
+            return calls.json(load);
+        }
+        synchronized (largeLoads) {
+            return calls.json(load);
         }
     }
 

@@ -135,7 +135,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     private Future<Reply> enqueue(Command command, long patienceMillis) {
         long bytes = CommandWriter.bodyBytesMax(command);
-        int limit = options.getFrameBytesMax() + CommandWriter.marginBytes(command);
+        int limit = CommandWriter.bodyBytesLimit(command, options.getFrameBytesMax());
         if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
             return refuse(
                     Kind.INVALID,

@@ -71,6 +71,23 @@ public final class CommandWriter {
     }
 
     /**
+     * Returns the longest body that a client may send. The commands of a restore and an import may
+     * carry the {@linkplain FrameParser#RECORD_BYTES_MAX largest record}, and their senders check
+     * first that the server takes it.
+     */
+    public static int bodyBytesLimit(Command command, int frameBytesMax) {
+        Command inner = command.unpinned();
+        boolean isCopy =
+                inner instanceof BackupCommand.Load
+                        || inner instanceof Command.AppendNumbered
+                        || (inner instanceof RecordCommand.Append append
+                                && append.segment() > 0
+                                && append.producer() != 0);
+        return Math.max(frameBytesMax, isCopy ? FrameParser.RECORD_BYTES_MAX : 0)
+                + marginBytes(command);
+    }
+
+    /**
      * Returns an upper bound for the size of the command's body, in bytes. A client compares it
      * with the frame limit before it sends the command.
      */

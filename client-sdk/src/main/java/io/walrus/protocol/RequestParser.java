@@ -70,6 +70,11 @@ public final class RequestParser implements FrameHandler {
         frames.raiseLimit(frameBytesMax);
     }
 
+    /** Sets the {@linkplain FrameParser#marginFor margin}, for a client that may copy records. */
+    public void setMargin(int marginBytes) {
+        frames.setMargin(marginBytes);
+    }
+
     @Override
     public void onFrame(Buffer bytes, int start, int end) {
         batch.add(commands.parse(bytes, start, end));

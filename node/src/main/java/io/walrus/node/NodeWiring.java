@@ -447,6 +447,7 @@ final class NodeWiring {
                 metadata.holder().storeId(),
                 options.frameBytesMax(),
                 FrameParser.MARGIN_BYTES,
+                memory.recordBytesMax(),
                 Arrays.stream(Verb.values()).map(Verb::name).toList());
     }
 

@@ -39,6 +39,7 @@ public final class NodeReports {
      * @param version of this software
      * @param frameBytesMax longest body of a request
      * @param frameMarginBytes how much longer a request may be if it asks for the margin
+     * @param recordBytesMax what the margin is added to instead, if it exceeds the frame limit
      * @param verbs those that are served
      */
     public record Server(
@@ -46,6 +47,7 @@ public final class NodeReports {
             String storeId,
             int frameBytesMax,
             int frameMarginBytes,
+            int recordBytesMax,
             List<String> verbs) {}
 
     private final Server server;
@@ -286,6 +288,7 @@ public final class NodeReports {
         }
         hello.put("frame_bytes_max", server.frameBytesMax());
         hello.put("frame_margin_bytes", server.frameMarginBytes());
+        hello.put("record_bytes_max", server.recordBytesMax());
         hello.put("auth", wantsToken);
         ArrayNode verbs = hello.putArray("verbs");
         server.verbs().forEach(verbs::add);

@@ -97,6 +97,7 @@ final class ClientSession {
     /** The time of the last read or check. */
     private long latestNanos;
 
+    private boolean isIntroduced;
     private boolean hasFinishedFrame;
     private long progressBytes;
     private long progressNanos;
@@ -146,6 +147,10 @@ final class ClientSession {
         latestNanos = nowNanos;
         if (intake.pendingBytes() == 0) {
             partialSinceNanos = nowNanos;
+        }
+        if (!isIntroduced && dispatcher.isIntroduced()) {
+            isIntroduced = true;
+            intake.admitLargeRecords();
         }
         intake.add(read);
         startReceived();

@@ -90,6 +90,11 @@ final class RequestDispatcher {
         whenPeer = callback;
     }
 
+    /** Whether the connection has a valid token, or needs none. */
+    boolean isIntroduced() {
+        return gate.isIntroduced();
+    }
+
     /** Owns the memory of the connection. The session closes it when the connection ends. */
     MemoryOwner memory() {
         return memory;

@@ -11,6 +11,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -93,7 +94,7 @@ public final class ReplyMemory {
                 (int) Math.min(asked, Math.max(SHORT_REPLY_BYTES, bytesForFullReplies(budget)));
         // A reply has at least one entry, however large.
         long bytes = Math.max(allowed, memory.entryBytesMax());
-        var attempt = new Attempt(request);
+        var attempt = new Attempt(request, bytes, () -> reserve(request, asked, handler));
         RoutedRequest reserved = request.with(limited(request.command(), allowed), attempt);
         if (attempt.reservation.tryAdd(bytes)) {
             attempt.start(reserved, handler);
@@ -202,8 +203,13 @@ public final class ReplyMemory {
         private final RoutedRequest original;
         private final Reservation reservation = budget.newReservation();
 
-        Attempt(RoutedRequest original) {
+        private final long reservedBytes;
+        private final Runnable again;
+
+        Attempt(RoutedRequest original, long reservedBytes, Runnable again) {
             this.original = original;
+            this.reservedBytes = reservedBytes;
+            this.again = again;
         }
 
         void start(RoutedRequest reserved, Consumer<RoutedRequest> handler) {
@@ -219,8 +225,17 @@ public final class ReplyMemory {
         public void accept(Reply reply) {
             // Only the first entry can exceed the byte limit; GETM puts a count before it.
             List<Buffer> entries = entriesOf(reply);
+            long largest = 0;
             for (int i = 0; i < Math.min(2, entries.size()); i++) {
-                memory.noteEntry(entries.get(i).length());
+                largest = Math.max(largest, entries.get(i).length());
+            }
+            memory.noteEntry(largest);
+            // Many readers may meet an unexpectedly large entry at once, and must then take turns.
+            if (largest - reservedBytes > Math.max(0, budget.freeBytes())
+                    && original.command().verb().effect() == Verb.Effect.NONE) {
+                reservation.close();
+                again.run();
+                return;
             }
             try {
                 original.answer().accept(reply);

@@ -7,6 +7,7 @@ import io.walrus.metadata.UseSegment;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.SegmentDemand;
+import io.walrus.node.storage.SegmentLimits;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
@@ -27,6 +28,8 @@ import java.util.function.Predicate;
  * Thread-safe; nothing blocks.
  */
 public final class SegmentOpener implements SegmentDemand {
+
+    private static final System.Logger LOG = System.getLogger(SegmentOpener.class.getName());
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -103,6 +106,16 @@ public final class SegmentOpener implements SegmentDemand {
             throw new RefusedException(
                     ErrorCode.NO_LEADER,
                     "the cluster has not opened " + segment + " yet; try again");
+        }
+        if (segment.topic()
+                .knownIn(metadata.view())
+                .filter(SegmentLimits::areSuspendedFrom)
+                .isPresent()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} has {1} segments, so its segment.bytes and segment.ms have no effect until retention removes some",
+                    segment.topic().name(),
+                    SegmentLimits.SEGMENTS_MAX);
         }
         var quorum = DurableQuorum.of(self.nodeId(), known.replicas(), known.ackQuorum());
         return store.openSegment(

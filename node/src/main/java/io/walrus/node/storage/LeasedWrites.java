@@ -31,6 +31,11 @@ public record LeasedWrites(
         return lease(segment) instanceof LeaseVerdict.Expired late && late.epoch() == epoch;
     }
 
+    @Override
+    public SegmentLimits limitsOf(SegmentId segment) {
+        return view.get().topic(segment.topic()).map(SegmentLimits::of).orElse(SegmentLimits.NONE);
+    }
+
     /** The deadline is read before the view, so that an old view never meets a newer lease. */
     private LeaseVerdict lease(SegmentId segment) {
         long deadline = deadlineNanos.getAsLong();

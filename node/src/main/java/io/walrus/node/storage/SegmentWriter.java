@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -83,6 +84,9 @@ final class SegmentWriter {
      * after that.
      */
     private long exemptWrites;
+
+    /** Used by the drain only. */
+    private long firstWriteNanos;
 
     private CompletionStage<Long> lastWrite = CompletableFuture.completedStage(0L);
 
@@ -289,7 +293,15 @@ final class SegmentWriter {
                 next.request.isAtomic()
                         && next.request.count() > entriesLeft()
                         && written.get() > 0;
-        stopIf(isFull() || tooBig);
+        stopIf(isFull() || tooBig || isTooOld());
+    }
+
+    private boolean isTooOld() {
+        long ageMillisMax = gate.limitsOf(id).ageMillisMax();
+        return ageMillisMax < Long.MAX_VALUE
+                && written.get() > 0
+                && TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - firstWriteNanos)
+                        > ageMillisMax;
     }
 
     private void stopIf(boolean full) {
@@ -300,8 +312,9 @@ final class SegmentWriter {
     }
 
     private boolean isFull() {
+        long ofTopic = gate.limitsOf(id).bytesMax();
         return written.get() >= options.segmentEntriesMax()
-                || writtenBytes.get() >= options.segmentBytesMax()
+                || writtenBytes.get() >= (ofTopic > 0 ? ofTopic : options.segmentBytesMax())
                 || producers.isFull();
     }
 
@@ -428,7 +441,9 @@ final class SegmentWriter {
             return false;
         }
         exemptWrites = Math.max(0, exemptWrites - 1);
-        written.addAndGet(write.size());
+        if (written.getAndAdd(write.size()) == 0) {
+            firstWriteNanos = scheduler.nanoTime();
+        }
         writtenBytes.addAndGet(write.bytes());
         writeStarted();
         reported =

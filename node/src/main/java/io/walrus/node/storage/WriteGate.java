@@ -26,6 +26,11 @@ public interface WriteGate {
         return false;
     }
 
+    /** Returns when the current settings of its topic end a segment. */
+    default SegmentLimits limitsOf(SegmentId segment) {
+        return SegmentLimits.NONE;
+    }
+
     /** Returns this gate with each refusal reported as a fenced write. */
     default WriteGate observed(StorageObserver observer) {
         WriteGate gate = this;
@@ -42,6 +47,11 @@ public interface WriteGate {
             @Override
             public boolean isLate(SegmentId segment, long epoch) {
                 return gate.isLate(segment, epoch);
+            }
+
+            @Override
+            public SegmentLimits limitsOf(SegmentId segment) {
+                return gate.limitsOf(segment);
             }
         };
     }

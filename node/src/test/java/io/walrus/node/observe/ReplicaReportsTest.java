@@ -37,7 +37,7 @@ class ReplicaReportsTest {
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(
-                    new NodeReports.Server("0", "store", 1, 0, List.of()),
+                    new NodeReports.Server("0", "store", 1, 0, 0, List.of()),
                     status::view,
                     status::raft,
                     new NodeReports.OpenCounts() {
