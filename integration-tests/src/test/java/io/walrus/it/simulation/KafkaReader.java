@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -160,7 +161,8 @@ final class KafkaReader {
                     record -> {
                         TopicRecord read =
                                 TopicRecord.of(bufferOf(record.value()))
-                                        .withKey(bufferOf(record.key()));
+                                        .withKey(bufferOf(record.key()))
+                                        .withTimestamp(Instant.ofEpochMilli(record.timestamp()));
                         for (Header header : record.headers()) {
                             read = read.withHeader(header.key(), Buffer.buffer(header.value()));
                         }

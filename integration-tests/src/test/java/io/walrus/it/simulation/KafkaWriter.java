@@ -109,6 +109,14 @@ final class KafkaWriter implements RecordProducer.Route {
                         });
     }
 
+    /** Sends one record to any node, once, and completes with the answer. */
+    Future<Errors> sendAlone(TopicRecord record) {
+        KafkaLink link = partition.connectToAny();
+        return send(link, new RecordProducer.Batch(record), RecordBatch.NO_PRODUCER_ID)
+                .onSuccess(result -> link.close())
+                .map(result -> Errors.forCode(result.errorCode()));
+    }
+
     private void checkOrder(List<PartitionProduceResponse> results) {
         List<Long> offsets =
                 results.stream()
@@ -168,7 +176,7 @@ final class KafkaWriter implements RecordProducer.Route {
                         isNumbered ? (int) batch.sequence : RecordBatch.NO_SEQUENCE)) {
             for (TopicRecord record : batch.records) {
                 builder.append(
-                        RecordBatch.NO_TIMESTAMP,
+                        record.timestampMillis(),
                         bytesOf(record.key()),
                         bytesOf(record.value()),
                         record.headers().stream()

@@ -8,6 +8,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,8 +47,18 @@ final class RecordProducer {
             this.sequence = sequence;
             this.records =
                     IntStream.range(0, count)
-                            .mapToObj(i -> record(name + "." + (sequence + i), i))
+                            .mapToObj(
+                                    i ->
+                                            record(name + "." + (sequence + i), i)
+                                                    .withTimestamp(Instant.ofEpochMilli(i)))
                             .toList();
+        }
+
+        /** One record without a number. */
+        Batch(TopicRecord record) {
+            this.producer = 0;
+            this.sequence = 0;
+            this.records = List.of(record);
         }
 
         private static TopicRecord record(String key, int index) {
