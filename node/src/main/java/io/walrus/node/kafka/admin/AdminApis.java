@@ -18,7 +18,7 @@ public final class AdminApis {
     private final ConfigApis configs;
 
     public AdminApis(KafkaServices services) {
-        var topicConfigs = new TopicConfigs(services.options());
+        var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
         this.metadata = new MetadataApi(services);
         this.topics = new TopicApis(services, topicConfigs);
         this.configs = new ConfigApis(services, topicConfigs);

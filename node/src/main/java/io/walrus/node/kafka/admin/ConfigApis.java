@@ -11,6 +11,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.spi.KafkaOptions;
@@ -123,9 +124,7 @@ final class ConfigApis {
 
     private List<ConfigValue> ofTopic(ClusterMetadata view, TopicMetadata topic) {
         return configs.describe(
-                TopicConfigs.setOn(topic),
-                view.retentionOf(topic),
-                Math.min(view.replicasOf(topic), view.nodes().size()));
+                TopicConfigs.setOn(topic), view.retentionOf(topic), replicasOf(view, topic));
     }
 
     /** An empty name asks for the dynamic defaults of all brokers, of which there are none. */
@@ -141,29 +140,53 @@ final class ConfigApis {
         KafkaOptions options = services.options();
         RetentionRule rule = view.retention();
         int replicas = Math.min(view.replicationFactor(), view.nodes().size());
-        return List.of(
-                fixed("auto.create.topics.enable", BOOLEAN, options.createsTopics()),
-                fixed("broker.id", INT, id),
-                fixed("compression.type", STRING, "producer"),
-                fixed(
-                        "connections.max.idle.ms",
-                        LONG,
-                        TopicConfigs.configOf(options.connections().idleMillis())),
-                fixed("default.replication.factor", INT, replicas),
-                fixed("delete.topic.enable", BOOLEAN, true),
-                fixed("log.cleanup.policy", LIST, "delete"),
-                fixed("log.message.timestamp.type", STRING, "CreateTime"),
-                fixed("log.retention.bytes", LONG, TopicConfigs.configOf(rule.bytes())),
-                fixed("log.retention.ms", LONG, TopicConfigs.configOf(rule.ageMillis())),
-                fixed(
-                        "log.segment.bytes",
-                        INT,
-                        Math.min(options.segmentBytesMax(), Integer.MAX_VALUE)),
-                fixed("max.connections", INT, options.connections().connectionsMax()),
-                fixed("message.max.bytes", INT, options.connections().frameBytesMax()),
-                fixed("min.insync.replicas", INT, replicas / 2 + 1),
-                fixed("node.id", INT, id),
-                fixed("num.partitions", INT, options.partitions()));
+        var values =
+                new ArrayList<>(
+                        List.of(
+                                fixed(
+                                        "auto.create.topics.enable",
+                                        BOOLEAN,
+                                        options.createsTopics()),
+                                fixed("broker.id", INT, id),
+                                fixed("compression.type", STRING, "producer"),
+                                fixed(
+                                        "connections.max.idle.ms",
+                                        LONG,
+                                        TopicConfigs.configOf(options.connections().idleMillis())),
+                                fixed("default.replication.factor", INT, replicas),
+                                fixed("delete.topic.enable", BOOLEAN, true),
+                                fixed("log.cleanup.policy", LIST, "delete"),
+                                fixed(
+                                        "log.message.timestamp.after.max.ms",
+                                        LONG,
+                                        TopicSettings.TIMESTAMP_AFTER_MILLIS_DEFAULT),
+                                fixed("log.message.timestamp.before.max.ms", LONG, Long.MAX_VALUE),
+                                fixed("log.message.timestamp.type", STRING, "CreateTime"),
+                                fixed(
+                                        "log.retention.bytes",
+                                        LONG,
+                                        TopicConfigs.configOf(rule.bytes())),
+                                fixed(
+                                        "log.retention.ms",
+                                        LONG,
+                                        TopicConfigs.configOf(rule.ageMillis())),
+                                fixed(
+                                        "log.segment.bytes",
+                                        INT,
+                                        Math.min(options.segmentBytesMax(), Integer.MAX_VALUE)),
+                                fixed(
+                                        "max.connections",
+                                        INT,
+                                        options.connections().connectionsMax()),
+                                fixed("message.max.bytes", INT, options.messageBytesDefault()),
+                                fixed("min.insync.replicas", INT, replicas / 2 + 1),
+                                fixed("node.id", INT, id),
+                                fixed("num.partitions", INT, options.partitions())));
+        String zone = view.traitsOf(id).zone();
+        if (!zone.isEmpty()) {
+            values.add(fixed("broker.rack", STRING, zone));
+        }
+        return values;
     }
 
     private static ConfigValue fixed(String name, ConfigDef.Type type, Object value) {
@@ -241,11 +264,24 @@ final class ConfigApis {
                     CompletionStage<?> applied = CompletableFuture.completedStage(null);
                     for (MetadataCommand command :
                             validatesOnly ? List.<MetadataCommand>of() : commands) {
-                        applied = applied.thenCompose(before -> calls.propose(command));
+                        applied =
+                                applied.thenCompose(before -> calls.propose(command))
+                                        .thenRun(() -> warnAbout(view, command));
                     }
                     return applied.thenApply(all -> new Outcome(change, ApiError.NONE));
                 },
                 Outcome::new);
+    }
+
+    private void warnAbout(ClusterMetadata view, MetadataCommand applied) {
+        if (applied instanceof PartitionCommand.ChangeSettings change) {
+            TopicMetadata topic = view.topic(change.topic()).orElseThrow();
+            configs.warnAbout(topic.name(), change.set(), replicasOf(view, topic));
+        }
+    }
+
+    private static int replicasOf(ClusterMetadata view, TopicMetadata topic) {
+        return Math.min(view.replicasOf(topic), view.nodes().size());
     }
 
     /** The rule changes first, so that a topic never looks compacted while it can lose records. */

@@ -135,6 +135,7 @@ final class TopicApis {
                             if (status != TopicAdmin.Status.CHANGED) {
                                 throw exists(name);
                             }
+                            configs.warnAbout(name, settings, actualReplicas);
                             KafkaTopics.topic(services.metadata().view(), name)
                                     .map(services.topics()::idOf)
                                     .ifPresent(result::setTopicId);

@@ -13,6 +13,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.storage.SegmentLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ValidList;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
@@ -34,104 +36,223 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every config that a client sets is stored in the settings. The retention rule is derived from
  * three of them. The native protocol can change that rule too, so the rule has the last word when
- * the configs are described.
+ * the configs are described. A value that cannot take effect is accepted, because Kafka Streams and
+ * MirrorMaker set such values on their own, and is reported in the log.
  */
 final class TopicConfigs {
 
-    static final String CLEANUP_POLICY = "cleanup.policy";
+    static final String CLEANUP_POLICY = TopicSettings.CLEANUP_POLICY;
     static final String RETENTION_MS = "retention.ms";
     static final String RETENTION_BYTES = "retention.bytes";
 
     /** The configs from which the retention rule is derived. */
     static final Set<String> OF_RETENTION = Set.of(CLEANUP_POLICY, RETENTION_MS, RETENTION_BYTES);
 
-    private static final String MIN_INSYNC_REPLICAS = "min.insync.replicas";
-    private static final String NO_EFFECT = "Walrus stores this config, but it has no effect.";
+    private static final System.Logger LOG = System.getLogger(TopicConfigs.class.getName());
+
+    private static final String NO_COMPACTION = "Walrus does not compact";
+    private static final String NO_COMPRESSION = "Walrus stores records uncompressed";
+    private static final String NO_TIERS = "Walrus has no tiered storage";
+    private static final String OWN_FILES = "Walrus manages its files itself";
+    private static final String OWN_SYNCS = "the node's --fsync decides when records are synced";
+    private static final String OWN_RATE =
+            "the node's --rebalance-rate limits the copying of segments";
     private static final int SHOWN_LENGTH_MAX = 200;
     private static final long DAY_MILLIS = 86_400_000;
     private static final Validator ANY = (name, value) -> {};
+
+    /** Why some values of a config do not take effect, or not fully. */
+    private record Shortfall(Predicate<String> appliesTo, String reason) {}
 
     private record Row(
             ConfigDef.Type type, Object byDefault, Validator validator, String documentation) {}
 
     private final SortedMap<String, Row> rows = new TreeMap<>();
+    private final Map<String, Shortfall> shortfalls = new TreeMap<>();
 
-    TopicConfigs(KafkaOptions options) {
-        rows.put(
+    /**
+     * @param recordBytesMax the limit of a batch after decompression
+     */
+    TopicConfigs(KafkaOptions options, int recordBytesMax) {
+        addRetentionAndSegments(options);
+        addRulesForProducers(options, recordBytesMax);
+        addIgnored();
+    }
+
+    private void addRetentionAndSegments(KafkaOptions options) {
+        applied(
                 CLEANUP_POLICY,
-                new Row(
-                        LIST,
-                        "delete",
-                        ValidList.in("compact", "delete"),
-                        "Without 'delete', the topic keeps every record. Walrus does not compact."));
-        rows.put(
+                LIST,
+                "delete",
+                ValidList.in("compact", "delete"),
+                "Without 'delete', the topic keeps every record. With 'compact', a record needs a key, but Walrus does not compact.");
+        shortfalls.put(
+                CLEANUP_POLICY,
+                new Shortfall(policy -> items(policy).contains("compact"), NO_COMPACTION));
+        applied(
                 RETENTION_MS,
-                new Row(
-                        LONG,
-                        -1,
-                        atLeast(-1),
-                        "The age at which segments are removed, or -1 for no limit."));
-        rows.put(
+                LONG,
+                -1,
+                atLeast(-1),
+                "The time after their append at which segments are removed, or -1 for no limit.");
+        applied(
                 RETENTION_BYTES,
-                new Row(
-                        LONG,
-                        -1,
-                        ANY,
-                        "The size of a partition above which segments are removed, or -1 for no limit."));
-        rows.put(
-                "message.timestamp.type",
-                new Row(
-                        STRING,
-                        "CreateTime",
-                        ValidString.in("CreateTime", "LogAppendTime"),
-                        "Whether a record keeps the timestamp of its producer."));
-        rows.put(
-                "message.timestamp.after.max.ms",
-                new Row(
-                        LONG,
-                        3_600_000,
-                        atLeast(0),
-                        "How far the timestamp of a record may be in the future."));
-        stored(
+                LONG,
+                -1,
+                ANY,
+                "The size of a partition above which segments are removed, or -1 for no limit.");
+        String whileFew =
+                " It applies while the partition has fewer than "
+                        + SegmentLimits.SEGMENTS_MAX
+                        + " segments.";
+        applied(
+                TopicSettings.SEGMENT_BYTES,
+                INT,
+                Math.min(options.segmentBytesMax(), Integer.MAX_VALUE),
+                atLeast(1 << 20),
+                "The uncompressed size at which a segment is rolled over." + whileFew);
+        applied(
+                TopicSettings.SEGMENT_MILLIS,
+                LONG,
+                Long.MAX_VALUE,
+                atLeast(1),
+                "The age at which the next append rolls a segment over." + whileFew);
+        applied(
+                TopicSettings.SEGMENT_JITTER_MILLIS,
+                LONG,
+                0,
+                atLeast(0),
+                "The most that is subtracted from segment.ms, so that partitions roll over at different times.");
+    }
+
+    private void addRulesForProducers(KafkaOptions options, int recordBytesMax) {
+        String limit = "a batch may have at most " + recordBytesMax + " bytes after decompression";
+        applied(
+                TopicSettings.MESSAGE_BYTES_MAX,
+                INT,
+                options.messageBytesDefault(),
+                atLeast(0),
+                "The maximum size of a batch as it is sent. Unless this is set, a larger batch of smaller records is accepted too. In any case, "
+                        + limit
+                        + ".");
+        shortfalls.put(
+                TopicSettings.MESSAGE_BYTES_MAX,
+                new Shortfall(bytes -> Long.parseLong(bytes) > recordBytesMax, limit));
+        applied(
+                TopicSettings.TIMESTAMP_TYPE,
+                STRING,
+                "CreateTime",
+                ValidString.in("CreateTime", "LogAppendTime"),
+                "Whether a record keeps the timestamp of its producer, or gets the time of its append.");
+        applied(
+                TopicSettings.TIMESTAMP_BEFORE_MILLIS_MAX,
+                LONG,
+                Long.MAX_VALUE,
+                atLeast(0),
+                "How far the timestamp of a record may be in the past.");
+        applied(
+                TopicSettings.TIMESTAMP_AFTER_MILLIS_MAX,
+                LONG,
+                TopicSettings.TIMESTAMP_AFTER_MILLIS_DEFAULT,
+                atLeast(0),
+                "How far the timestamp of a record may be in the future.");
+        applied(
+                TopicSettings.IN_SYNC_REPLICAS_MIN,
+                INT,
+                1,
+                atLeast(1),
+                "How many replicas must be live for a batch with acks=all. A batch is always acknowledged once a majority has it.");
+    }
+
+    private void addIgnored() {
+        ignored(
                 "compression.type",
                 STRING,
                 "producer",
-                ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"));
-        stored("compression.gzip.level", INT, -1, between(-1, 9));
-        stored("compression.lz4.level", INT, 9, between(1, 17));
-        stored("compression.zstd.level", INT, 3, between(-131_072, 22));
-        stored("delete.retention.ms", LONG, DAY_MILLIS, atLeast(0));
-        stored("file.delete.delay.ms", LONG, 60_000, atLeast(0));
-        stored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1));
-        stored("flush.ms", LONG, Long.MAX_VALUE, atLeast(0));
-        stored("follower.replication.throttled.replicas", LIST, "", ANY);
-        stored("index.interval.bytes", INT, 4_096, atLeast(0));
-        stored("leader.replication.throttled.replicas", LIST, "", ANY);
-        stored("local.retention.bytes", LONG, -2, atLeast(-2));
-        stored("local.retention.ms", LONG, -2, atLeast(-2));
-        stored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1));
-        stored("max.message.bytes", INT, options.connections().frameBytesMax(), atLeast(0));
-        stored("message.timestamp.before.max.ms", LONG, Long.MAX_VALUE, atLeast(0));
-        stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
-        stored("min.compaction.lag.ms", LONG, 0, atLeast(0));
-        stored(MIN_INSYNC_REPLICAS, INT, 1, atLeast(1));
-        stored("preallocate", BOOLEAN, false, ANY);
-        stored("remote.log.copy.disable", BOOLEAN, false, ANY);
-        stored("remote.log.delete.on.disable", BOOLEAN, false, ANY);
-        stored("remote.storage.enable", BOOLEAN, false, ANY);
-        stored(
-                "segment.bytes",
-                INT,
-                Math.min(options.segmentBytesMax(), Integer.MAX_VALUE),
-                atLeast(1 << 20));
-        stored("segment.index.bytes", INT, 10 << 20, atLeast(4));
-        stored("segment.jitter.ms", LONG, 0, atLeast(0));
-        stored("segment.ms", LONG, 7 * DAY_MILLIS, atLeast(1));
-        stored("unclean.leader.election.enable", BOOLEAN, false, ANY);
+                ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
+                NO_COMPRESSION);
+        shortfalls.put(
+                "compression.type",
+                new Shortfall(type -> !type.equals("uncompressed"), NO_COMPRESSION));
+        ignored("compression.gzip.level", INT, -1, between(-1, 9), NO_COMPRESSION);
+        ignored("compression.lz4.level", INT, 9, between(1, 17), NO_COMPRESSION);
+        ignored("compression.zstd.level", INT, 3, between(-131_072, 22), NO_COMPRESSION);
+        ignored("delete.retention.ms", LONG, DAY_MILLIS, atLeast(0), NO_COMPACTION);
+        ignored("file.delete.delay.ms", LONG, 60_000, atLeast(0), OWN_FILES);
+        ignored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1), OWN_SYNCS);
+        ignored("flush.ms", LONG, Long.MAX_VALUE, atLeast(0), OWN_SYNCS);
+        ignored("follower.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
+        ignored("index.interval.bytes", INT, 4_096, atLeast(0), OWN_FILES);
+        ignored("leader.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
+        ignored("local.retention.bytes", LONG, -2, atLeast(-2), NO_TIERS);
+        ignored("local.retention.ms", LONG, -2, atLeast(-2), NO_TIERS);
+        ignored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1), NO_COMPACTION);
+        ignored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1), NO_COMPACTION);
+        ignored("min.compaction.lag.ms", LONG, 0, atLeast(0), NO_COMPACTION);
+        ignored("preallocate", BOOLEAN, false, ANY, OWN_FILES);
+        ignored("remote.log.copy.disable", BOOLEAN, false, ANY, NO_TIERS);
+        ignored("remote.log.delete.on.disable", BOOLEAN, false, ANY, NO_TIERS);
+        ignored("remote.storage.enable", BOOLEAN, false, ANY, NO_TIERS);
+        ignored("segment.index.bytes", INT, 10 << 20, atLeast(4), OWN_FILES);
+        ignored(
+                "unclean.leader.election.enable",
+                BOOLEAN,
+                false,
+                ANY,
+                "only an operator can give up acknowledged records");
     }
 
-    private void stored(String name, ConfigDef.Type type, Object byDefault, Validator validator) {
-        rows.put(name, new Row(type, byDefault, validator, NO_EFFECT));
+    private void applied(
+            String name,
+            ConfigDef.Type type,
+            Object byDefault,
+            Validator validator,
+            String documentation) {
+        rows.put(name, new Row(type, byDefault, validator, documentation));
+    }
+
+    /** Turning off what Walrus never does needs no warning. */
+    private void ignored(
+            String name,
+            ConfigDef.Type type,
+            Object byDefault,
+            Validator validator,
+            String reason) {
+        rows.put(
+                name,
+                new Row(type, byDefault, validator, "This config has no effect: " + reason + "."));
+        shortfalls.put(
+                name, new Shortfall(value -> !value.isEmpty() && !value.equals("false"), reason));
+    }
+
+    /**
+     * Logs which of the {@linkplain #checked checked} configs that were just set on a topic do not
+     * take effect.
+     *
+     * @param replicas the number of replicas of a segment
+     */
+    void warnAbout(String topic, Map<String, String> set, int replicas) {
+        List<String> found = new ArrayList<>();
+        shortfalls.forEach(
+                (name, shortfall) -> {
+                    String value = set.get(name);
+                    if (value != null && shortfall.appliesTo().test(value)) {
+                        found.add("%s=%s (%s)".formatted(name, shown(value), shortfall.reason()));
+                    }
+                });
+        long inSync = TopicSettings.number(set, TopicSettings.IN_SYNC_REPLICAS_MIN, 1);
+        if (Math.min(inSync, replicas) > replicas / 2 + 1) {
+            found.add(
+                    "%s=%d (that many replicas must be live, but a batch is acknowledged once a majority has it)"
+                            .formatted(TopicSettings.IN_SYNC_REPLICAS_MIN, inSync));
+        }
+        if (!found.isEmpty()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "these configs of topic {0} do not take effect as in Kafka: {1}",
+                    topic,
+                    String.join("; ", found));
+        }
     }
 
     /** Validates the configs of a topic, and returns them in the form in which they are stored. */
@@ -258,9 +379,12 @@ final class TopicConfigs {
     List<ConfigValue> describe(Map<String, String> set, RetentionRule rule, int replicas) {
         Map<String, String> defaults =
                 Map.of(
-                        RETENTION_MS, configOf(rule.ageMillis()),
-                        RETENTION_BYTES, configOf(rule.bytes()),
-                        MIN_INSYNC_REPLICAS, Integer.toString(replicas / 2 + 1));
+                        RETENTION_MS,
+                        configOf(rule.ageMillis()),
+                        RETENTION_BYTES,
+                        configOf(rule.bytes()),
+                        TopicSettings.IN_SYNC_REPLICAS_MIN,
+                        Integer.toString(replicas / 2 + 1));
         List<ConfigValue> values = new ArrayList<>();
         rows.forEach(
                 (name, row) ->
