@@ -46,15 +46,18 @@
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
     <slf4j.jdk-bridge.version>2.0.17</slf4j.jdk-bridge.version>
-    <logback.version>1.5.32</logback.version>
+    <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>3.30.6</jline.version>
+    <jline.version>3.30.17</jline.version>
     <progressbar.version>0.10.2</progressbar.version>
     <asciitable.version>1.12.1</asciitable.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The Kafka listener uses classes that are internal to Kafka and move between its versions. -->
     <kafka.version>4.3.1</kafka.version>
+    <!-- Newer than those of kafka-clients, which have security advisories. -->
+    <lz4.version>1.11.4</lz4.version>
+    <zstd.version>1.5.7-28</zstd.version>
     <!-- The version that Kafka's group coordinator uses. -->
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
 
@@ -299,6 +302,16 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-server-common</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
       </dependency>
       <dependency>
         <groupId>com.yammer.metrics</groupId>

@@ -317,7 +317,7 @@
               <includeScope>runtime</includeScope>
               <excludeGroupIds>io.walrus</excludeGroupIds>
               <excludeArtifactIds>${unused.artifact}</excludeArtifactIds>
-              <includes>META-INF/*LICENSE*,META-INF/*NOTICE*</includes>
+              <includes>LICENSE,NOTICE,META-INF/*LICENSE*,META-INF/*NOTICE*</includes>
               <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
               <stripVersion>true</stripVersion>
               <stripType>true</stripType>
@@ -402,7 +402,7 @@
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                   <resource>META-INF/kafka/NOTICE</resource>
-                  <file>${project.basedir}/src/main/licenses/org.apache.kafka/NOTICE.txt</file>
+                  <file>${project.build.directory}/licences-of-libraries/kafka-clients/NOTICE</file>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                   <resource>META-INF/kafka/LICENSE-re2j</resource>

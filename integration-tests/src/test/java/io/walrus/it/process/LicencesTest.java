@@ -87,6 +87,33 @@ class LicencesTest {
         };
     }
 
+    /** The Apache License requires a distribution to carry them. */
+    @Test
+    void noticesOfLibrariesAreThere() throws IOException {
+        try (var jar = new JarFile(WalrusJar.path().toFile())) {
+            assertThat(text(jar, FOLDER + "kafka-clients/NOTICE")).contains("Apache Kafka");
+            assertThat(text(jar, FOLDER + "org.xerial.snappy/NOTICE.txt")).contains("Snappy");
+            List<String> named =
+                    Pattern.compile("license/\\S+\\.txt")
+                            .matcher(text(jar, FOLDER + "io.netty/NOTICE.txt"))
+                            .results()
+                            .map(found -> FOLDER + "io.netty/" + found.group())
+                            .toList();
+            assertThat(named).isNotEmpty().allMatch(name -> jar.getEntry(name) != null);
+        }
+    }
+
+    @Test
+    void everyCopiedTextHasItsSource() throws IOException {
+        Path copied = Path.of(System.getProperty("walrus.root", ".."), "node/src/main/licenses");
+        String sources = Files.readString(copied.resolve("SOURCES.md"));
+        try (var entries = Files.list(copied)) {
+            assertThat(entries.filter(Files::isDirectory))
+                    .isNotEmpty()
+                    .allMatch(folder -> sources.contains("| `" + folder.getFileName() + "` |"));
+        }
+    }
+
     @Test
     void theProjectsOwnLicenceIsThere() throws IOException {
         Path own = Path.of(System.getProperty("walrus.root", ".."), "LICENSE");
