@@ -60,6 +60,8 @@ public enum ErrorCode {
     INTERNAL(false, true),
     /** An earlier record of this producer is missing, so these records were not stored. */
     OUT_OF_ORDER(false, false),
+    /** A Kafka producer has since written with a later epoch. Only other nodes receive this. */
+    OLD_EPOCH(false, false),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 

@@ -326,6 +326,9 @@ final class AppendQueue {
             retryRest(append);
         } else if (outcome instanceof AppendOutcome.OutOfOrder gap) {
             outOfOrder(append, gap.why());
+        } else if (outcome instanceof AppendOutcome.OldEpoch fenced) {
+            append.fail(new AppendResult.Failed(ErrorCode.OLD_EPOCH, fenced.why()));
+            retryRest(append.without(append.count()));
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             append.fail(new AppendResult.Failed(code, refused.why()));

@@ -286,6 +286,7 @@ public final class AppendRouter {
                         segment.topic().id(),
                         first.isNone() ? 0 : first.producer(),
                         first.isNone() ? 0 : first.sequence(),
+                        first.origin().ordinal(),
                         request.payloads());
             }
             return first.isNone()

@@ -236,6 +236,7 @@ public final class PeerLinks {
      * As {@link #append}, for encoded records, which always stay together.
      *
      * @param producer the id of the producer that numbers them, or 0 if they have no numbers
+     * @param origin tells the leader which rules apply to the numbers; 0 for those of APPENDR
      */
     public Future<ForwardedAppend> appendRecords(
             NodeMetadata node,
@@ -243,6 +244,7 @@ public final class PeerLinks {
             long topicId,
             long producer,
             long sequence,
+            int origin,
             List<ByteBuffer> records) {
         return forward(
                 node,
@@ -252,7 +254,7 @@ public final class PeerLinks {
                 (ahead, entries) ->
                         new PinnedCommand(
                                 topicId,
-                                0,
+                                origin,
                                 new RecordCommand.Append(
                                         segment.topic(),
                                         segment.number(),

@@ -115,7 +115,10 @@ final class AppendBatcher {
             } else if (request instanceof Command command
                     && command.unpinned() instanceof RecordCommand.Append records) {
                 sendRecords(
-                        records, command instanceof PinnedCommand pinned ? pinned.topicId() : 0, i);
+                        records,
+                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
+                        originOf(command),
+                        i);
             } else {
                 settle.settle(
                         i,
@@ -203,12 +206,20 @@ final class AppendBatcher {
                 index);
     }
 
-    private void sendRecords(RecordCommand.Append append, long topicId, int index) {
+    /** An append names no group, so nodes use that field, which 0.2.0 ignores, for the origin. */
+    private ProducerSequence.Origin originOf(Command append) {
+        return isPeer && append instanceof PinnedCommand pinned
+                ? ProducerSequence.Origin.of(pinned.groupId())
+                : ProducerSequence.Origin.NATIVE;
+    }
+
+    private void sendRecords(
+            RecordCommand.Append append, long topicId, ProducerSequence.Origin origin, int index) {
         sendAll();
         var first =
                 append.producer() == 0
                         ? ProducerSequence.NONE
-                        : new ProducerSequence(append.producer(), append.sequence());
+                        : new ProducerSequence(append.producer(), append.sequence(), origin);
         List<ByteBuffer> records = stored(append.entries(), !first.isNone());
         sendWhole(
                 append.topic(),

@@ -37,6 +37,9 @@ public sealed interface AppendOutcome {
     /** Nothing was written, because the records do not continue their producer's sequence. */
     record OutOfOrder(String why) implements AppendOutcome {}
 
+    /** Nothing was written, because a later epoch of the Kafka producer has records. */
+    record OldEpoch(String why) implements AppendOutcome {}
+
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.
      */

@@ -1,10 +1,13 @@
 package io.walrus.node.storage;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param unread the segments whose producers have yet to be added, in ascending order
  */
 public record ProducerHistory(
-        Map<Long, Producer> producers,
+        NavigableMap<Long, Producer> producers,
         boolean hasForgotten,
         int lostSegment,
         List<Integer> unread) {
@@ -116,8 +119,16 @@ public record ProducerHistory(
     }
 
     public ProducerHistory {
-        producers = Map.copyOf(producers);
+        producers = Collections.unmodifiableNavigableMap(new TreeMap<>(producers));
         unread = List.copyOf(unread);
+    }
+
+    ProducerHistory(
+            Map<Long, Producer> producers,
+            boolean hasForgotten,
+            int lostSegment,
+            List<Integer> unread) {
+        this(new TreeMap<>(producers), hasForgotten, lostSegment, unread);
     }
 
     public boolean knows(long producer) {

@@ -6,8 +6,10 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
  * Which numbered entries one segment has, or is about to have, and where.
@@ -16,6 +18,9 @@ import java.util.OptionalLong;
  * behind it are refused too, until it is sent again. Of each producer the last {@value
  * #SEQUENCES_MAX} are known, and at least the last five batches. A {@link ProducerHistory} adds
  * what the topic's earlier segments have.
+ *
+ * <p>Once a {@link ProducerEpoch} has entries, the earlier epochs of its producer are fenced. That
+ * follows from the entries alone, so it needs no state of its own.
  *
  * <p>Any thread; the lock is held for a look-up.
  */
@@ -28,6 +33,7 @@ final class ProducerTable {
     static final int SEQUENCES_MAX = 8_192;
 
     private static final long NOT_YET = -1;
+    private static final long NO_EPOCH = -1;
 
     /** Kafka's sequence numbers wrap from 2^31 - 1 to 0. */
     private static final long WRAP = 1L << 31;
@@ -45,7 +51,9 @@ final class ProducerTable {
         /** A later one was taken, this one was not. */
         OVERTAKEN,
         /** Too old to tell. */
-        FORGOTTEN
+        FORGOTTEN,
+        /** A later epoch of their producer has entries. */
+        FENCED
     }
 
     /** Entries in a row, by number and by offset. */
@@ -89,7 +97,7 @@ final class ProducerTable {
         }
     }
 
-    private final Map<Long, Line> lines = new HashMap<>();
+    private final NavigableMap<Long, Line> lines = new TreeMap<>();
 
     synchronized boolean isFull() {
         return lines.size() >= PRODUCERS_MAX;
@@ -115,9 +123,7 @@ final class ProducerTable {
         }
         long wraps =
                 (nextOf(first.producer(), append.earlier) - first.sequence() + WRAP / 2) / WRAP;
-        return wraps <= 0
-                ? first
-                : new ProducerSequence(first.producer(), first.sequence() + wraps * WRAP);
+        return wraps <= 0 ? first : first.plus(wraps * WRAP);
     }
 
     private synchronized long nextOf(long producer, ProducerHistory earlier) {
@@ -140,6 +146,9 @@ final class ProducerTable {
      */
     private synchronized Look look(
             ProducerSequence first, ProducerHistory earlier, boolean isStrict) {
+        if (first.isKafka() && latestEpoch(first.producer(), earlier) > first.producer()) {
+            return Look.FENCED;
+        }
         long sequence = first.sequence();
         Line line = lines.get(first.producer());
         if (line != null && sequence < line.next && line.holding(sequence) != null) {
@@ -155,12 +164,41 @@ final class ProducerTable {
         }
         if (isStrict && (line == null || line.runs.isEmpty())) {
             long expected = past == null ? 0 : past.next();
-            boolean maySkip =
-                    earlier.mayLackEntriesOf(first.producer())
-                            && (line == null || sequence <= line.next);
-            return maySkip && sequence > expected ? Look.NEXT : compare(sequence, expected);
+            boolean skips =
+                    sequence > expected
+                            && (line == null || sequence <= line.next)
+                            && maySkip(first, earlier);
+            return skips ? Look.NEXT : compare(sequence, expected);
         }
         return line == null ? Look.NEXT : compare(sequence, line.next);
+    }
+
+    /** Whether a producer may start this segment at a later number than expected. */
+    private boolean maySkip(ProducerSequence first, ProducerHistory earlier) {
+        return switch (first.origin()) {
+            case NATIVE -> earlier.mayLackEntriesOf(first.producer());
+            case KAFKA -> false;
+            case KAFKA_OLDEST -> {
+                long latest = latestEpoch(first.producer(), earlier);
+                yield latest == NO_EPOCH || !hasEntries(latest) && earlier.mayLackEntriesOf(latest);
+            }
+        };
+    }
+
+    /** The latest epoch of a Kafka producer that has entries here or earlier, packed. */
+    private synchronized long latestEpoch(long producer, ProducerHistory earlier) {
+        Long here = lines.floorKey(ProducerEpoch.lastOf(producer));
+        while (here != null && here >= ProducerEpoch.firstOf(producer) && !hasEntries(here)) {
+            here = lines.lowerKey(here);
+        }
+        Long past = earlier.producers().floorKey(ProducerEpoch.lastOf(producer));
+        long latest = Math.max(here == null ? NO_EPOCH : here, past == null ? NO_EPOCH : past);
+        return latest >= ProducerEpoch.firstOf(producer) ? latest : NO_EPOCH;
+    }
+
+    private boolean hasEntries(long producer) {
+        Line line = lines.get(producer);
+        return line != null && !line.runs.isEmpty();
     }
 
     private static Look compare(long sequence, long expected) {
@@ -174,11 +212,20 @@ final class ProducerTable {
     String outOfOrder(QueuedAppend append) {
         ProducerSequence first = append.request.first();
         long next = nextOf(first.producer(), append.earlier);
-        return "expected sequence number %d from producer %d, got %d; nothing was stored, send its batches in order"
+        return "expected sequence number %d from producer %s, got %d; nothing was stored, send its batches in order"
                 .formatted(
                         first.sequence() < WRAP ? next % WRAP : next,
-                        first.producer(),
+                        first.isKafka() ? ProducerEpoch.unpack(first.producer()) : first.producer(),
                         first.sequence());
+    }
+
+    /** Explains why an append is fenced. */
+    String fenced(QueuedAppend append) {
+        long producer = append.request.first().producer();
+        return "expected producer %s or later, got epoch %d; this attempt stored nothing"
+                .formatted(
+                        ProducerEpoch.unpack(latestEpoch(producer, append.earlier)),
+                        ProducerEpoch.unpack(producer).epoch());
     }
 
     /** Entries that are next are being written from now on. */
@@ -268,7 +315,7 @@ final class ProducerTable {
                             .filter(offset -> offset != NOT_YET)
                             .map(OptionalLong::of);
             case FORGOTTEN, EARLIER -> Optional.empty();
-            case NEXT, GAP, OVERTAKEN -> Optional.of(OptionalLong.empty());
+            case NEXT, GAP, OVERTAKEN, FENCED -> Optional.of(OptionalLong.empty());
         };
     }
 

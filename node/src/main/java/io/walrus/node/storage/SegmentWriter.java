@@ -343,6 +343,7 @@ final class SegmentWriter {
                             new Unknown(
                                     "%s has later entries from this producer and no longer remembers whether it has these; look for them with FIND once their segment is sealed"
                                             .formatted(segment.topic()));
+                    case FENCED -> new AppendOutcome.OldEpoch(producers.fenced(append));
                     default ->
                             append.request.isRecords()
                                     ? new AppendOutcome.OutOfOrder(producers.outOfOrder(append))

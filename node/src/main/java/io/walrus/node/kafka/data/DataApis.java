@@ -4,6 +4,7 @@ import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.storage.ProducerEpoch;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The APIs that write and read records, for one node. */
 public final class DataApis {
@@ -52,16 +54,26 @@ public final class DataApis {
 
     /**
      * Ids are random, like those of native producers, so that no node has to ask another for one.
+     * As in Kafka, a producer without transactions gets a new id even if it names its old one.
      */
     private CompletionStage<InitProducerIdResponseData> initProducerId(KafkaRequest request) {
-        var response = new InitProducerIdResponseData();
-        if (request.data(InitProducerIdRequestData.class).transactionalId() == null) {
-            response.setProducerId(services.random().nextLong(ProducedBatch.PRODUCER_ID_END));
-        } else {
-            // The only code on which both the Java client and librdkafka stop at once.
-            response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())
-                    .setProducerEpoch((short) -1);
+        Errors error = errorOf(request.data(InitProducerIdRequestData.class));
+        var response = new InitProducerIdResponseData().setErrorCode(error.code());
+        return CompletableFuture.completedStage(
+                error == Errors.NONE
+                        ? response.setProducerId(services.random().nextLong(ProducerEpoch.ID_END))
+                        : response.setProducerEpoch(RecordBatch.NO_PRODUCER_EPOCH));
+    }
+
+    private static Errors errorOf(InitProducerIdRequestData request) {
+        boolean hasId = request.producerId() != RecordBatch.NO_PRODUCER_ID;
+        boolean hasEpoch = request.producerEpoch() != RecordBatch.NO_PRODUCER_EPOCH;
+        if (hasId != hasEpoch || "".equals(request.transactionalId())) {
+            return Errors.INVALID_REQUEST;
         }
-        return CompletableFuture.completedStage(response);
+        // The only code on which both the Java client and librdkafka stop at once.
+        return request.transactionalId() == null
+                ? Errors.NONE
+                : Errors.CLUSTER_AUTHORIZATION_FAILED;
     }
 }

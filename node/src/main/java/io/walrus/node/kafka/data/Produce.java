@@ -305,6 +305,7 @@ final class Produce {
             case NO_LEADER, STOPPING, TOO_LARGE -> Errors.NOT_LEADER_OR_FOLLOWER;
             case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case OUT_OF_ORDER -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case OLD_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;
             case STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             case UNKNOWN, TIMED_OUT, BUSY -> Errors.REQUEST_TIMED_OUT;
             case UNSUPPORTED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;

@@ -1,6 +1,7 @@
 package io.walrus.node.kafka.data;
 
 import io.walrus.node.storage.Payloads;
+import io.walrus.node.storage.ProducerEpoch;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.RecordCommand;
@@ -36,11 +37,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
     /** The most by which a record grows: the room for its header, and its timestamp. */
     private static final int GROWTH_BYTES = Payloads.ROOM_BYTES + Long.BYTES;
-
-    private static final int EPOCH_BITS = 15;
-
-    /** Producer ids are below this, so that an id and an epoch fit into one positive number. */
-    static final long PRODUCER_ID_END = 1L << (62 - EPOCH_BITS);
 
     /**
      * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
@@ -143,7 +139,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         return count;
     }
 
-    /** Each epoch of a Kafka producer numbers its records from 0, like a new producer. */
     private static ProducerSequence sequenceOf(DefaultRecordBatch batch) {
         if (!batch.hasProducerId()) {
             return ProducerSequence.NONE;
@@ -153,9 +148,8 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
                     "expected a sequence number and an epoch of at least 0, found %d and %d"
                             .formatted(batch.baseSequence(), batch.producerEpoch()));
         }
-        long id = PRODUCER_ID_END + batch.producerId() % PRODUCER_ID_END;
-        return new ProducerSequence(
-                (id << EPOCH_BITS) | batch.producerEpoch(), batch.baseSequence());
+        return new ProducerEpoch(batch.producerId(), batch.producerEpoch())
+                .at(batch.baseSequence());
     }
 
     private static List<ByteBuffer> convert(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.ProducerEpoch;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -99,7 +100,7 @@ final class BatchConversionTest {
                                 producer(0, 0),
                                 producer(0, 1),
                                 producer(1, 0),
-                                producer(ProducedBatch.PRODUCER_ID_END - 1, Short.MAX_VALUE)))
+                                producer(ProducerEpoch.ID_END - 1, Short.MAX_VALUE)))
                 .doesNotHaveDuplicates()
                 .allMatch(id -> id > 0);
     }
