@@ -67,6 +67,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private final Authentication authentication;
     private final FrameReader reader;
     private final RequestRunner runner;
+    private final ProducerReconnect reconnect;
     private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
 
     private final Deque<Frame> waiting = new ArrayDeque<>();
@@ -101,9 +102,16 @@ final class KafkaConnection implements FrameReader.Owner {
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
+        this.reconnect = new ProducerReconnect(shared.clock());
         this.runner =
                 new RequestRunner(
-                        shared.apis(), limits, replies.budget(), authentication, client, eventLoop);
+                        shared.apis(),
+                        limits,
+                        replies.budget(),
+                        authentication,
+                        client,
+                        eventLoop,
+                        reconnect::onReply);
         this.openedNanos = shared.clock().nanoTime();
         this.activeNanos = openedNanos;
         this.partialSinceNanos = openedNanos;
@@ -279,7 +287,32 @@ final class KafkaConnection implements FrameReader.Owner {
                     if (isPaused || !waiting.isEmpty()) {
                         scheduleTurn();
                     }
+                    if (reconnect.isPausing() && isProducing && isIdle()) {
+                        long idleNanos = activeNanos;
+                        shared.clock()
+                                .schedule(
+                                        ProducerReconnect.QUIET_MILLIS,
+                                        () -> runBeforeTurn(() -> closeIfStillPaused(idleNanos)));
+                    }
                 });
+    }
+
+    /** If the timer is late, the producer may be about to send, so it is paused once more. */
+    private void closeIfStillPaused(long idleNanos) {
+        long lateMillis = ProducerReconnect.PAUSE_MILLIS - ProducerReconnect.QUIET_MILLIS / 2;
+        if (isOpen
+                && activeNanos == idleNanos
+                && isIdle()
+                && !isOver(idleNanos, lateMillis, shared.clock().nanoTime())) {
+            abort();
+        }
+    }
+
+    private boolean isIdle() {
+        return started.isEmpty()
+                && waiting.isEmpty()
+                && unsentBytes == 0
+                && reader.pendingBytes() == 0;
     }
 
     private void applyPressure() {

@@ -1,5 +1,6 @@
 package io.walrus.node.kafka;
 
+import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
@@ -82,6 +84,8 @@ final class RequestRunner {
     private final String connectionId;
     private final SecurityProtocol security;
     private final ListenerName listener;
+    private final Consumer<ProduceResponseData> onJavaProduceReply;
+    private ClientInformation library = ClientInformation.EMPTY;
 
     RequestRunner(
             ApiTable apis,
@@ -89,7 +93,9 @@ final class RequestRunner {
             MemoryBudget replyBudget,
             Authentication authentication,
             Client client,
-            Executor eventLoop) {
+            Executor eventLoop,
+            Consumer<ProduceResponseData> onJavaProduceReply) {
+        this.onJavaProduceReply = onJavaProduceReply;
         this.apis = apis;
         this.limits = limits;
         this.replyBudget = replyBudget;
@@ -239,13 +245,17 @@ final class RequestRunner {
                 authentication.principal(),
                 listener,
                 security,
-                ClientInformation.EMPTY,
+                library,
                 false);
     }
 
     /** Answers what concerns the connection itself; returns null for a handler's request. */
     private @Nullable Result answerHere(KafkaRequest request) {
         if (request.body() instanceof ApiVersionsRequest versions) {
+            library =
+                    new ClientInformation(
+                            versions.data().clientSoftwareName(),
+                            versions.data().clientSoftwareVersion());
             return send(request, apis.answer(versions), null);
         }
         if (request.body() instanceof SaslHandshakeRequest handshake) {
@@ -278,13 +288,17 @@ final class RequestRunner {
         }
     }
 
-    private static Result resultOf(
+    private Result resultOf(
             KafkaRequest request, @Nullable KafkaReply reply, @Nullable Throwable failure) {
         try {
             if (failure != null) {
                 return errorOf(request, failure);
             }
             if (reply instanceof KafkaReply.Message message) {
+                if (message.message() instanceof ProduceResponseData produced
+                        && ClientLibrary.of(request) == ClientLibrary.JAVA) {
+                    onJavaProduceReply.accept(produced);
+                }
                 return new Result(
                         ReplyEncoder.encode(request.context(), message.message()),
                         null,

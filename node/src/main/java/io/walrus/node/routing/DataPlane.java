@@ -133,7 +133,6 @@ public final class DataPlane {
                         stalls,
                         memory.budget(NodeMemory.Use.REPLICATION));
         var cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
-        this.recordReads = new RecordReads(self, metadata, store, reads, cursors);
         this.rollover =
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
@@ -193,7 +192,8 @@ public final class DataPlane {
                                                                                 options
                                                                                         .leaseSyncMillis()))
                                                                 .map(false)),
-                        topic -> handlers().wake(topic));
+                        this::wake);
+        this.recordReads = new RecordReads(self, metadata, store, reads, cursors, watches);
         var groupWatches = new GroupWatches(self.nodeId(), metadata, peers, groups, clockNanos);
         var longPolls =
                 new LongPolls(
@@ -264,8 +264,7 @@ public final class DataPlane {
         store.agreedCount(this::countOf);
         store.whenAcked(
                 topic -> {
-                    handlers.wake(topic.name());
-                    recordReads.wake(topic.name());
+                    wake(topic.name());
                     retention.onAppended(topic.name());
                 });
     }
@@ -368,6 +367,11 @@ public final class DataPlane {
     /** Whether a segment that this node holds has no readable entries. */
     public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
         return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
+    }
+
+    private void wake(String topic) {
+        handlers.wake(topic);
+        recordReads.wake(topic);
     }
 
     private RequestHandlers handlers() {

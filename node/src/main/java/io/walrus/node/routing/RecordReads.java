@@ -1,20 +1,15 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
@@ -24,7 +19,6 @@ import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,6 +40,7 @@ public final class RecordReads {
     private final SegmentStore store;
     private final SegmentReader reads;
     private final SharedCursors cursors;
+    private final LeaderWatches leaders;
     private final Map<String, Queue<Runnable>> watchersByTopic = new ConcurrentHashMap<>();
 
     RecordReads(
@@ -53,27 +48,26 @@ public final class RecordReads {
             MetadataService metadata,
             SegmentStore store,
             SegmentReader reads,
-            SharedCursors cursors) {
+            SharedCursors cursors,
+            LeaderWatches leaders) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.reads = reads;
         this.cursors = cursors;
+        this.leaders = leaders;
     }
 
-    /** The topic offset after the last acknowledged entry, confirmed by the holder of the lease. */
-    public CompletionStage<Long> endOf(ClusterMetadata view, TopicMetadata topic) {
+    /**
+     * The topic offset after the last acknowledged entry. Fails unless this node holds the lease.
+     *
+     * @param topic has no sealing segment, so that its offsets are known
+     */
+    public CompletionStage<Long> endHere(TopicMetadata topic) {
         SegmentMetadata last = topic.lastSegment();
-        OptionalLong base = TopicOffsets.baseOf(topic, last.number());
-        if (base.isEmpty() || last.state() != SegmentState.OPEN) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(TopicOffsets.unknown(view, topic)));
-        }
-        CompletionStage<Long> count =
-                last.leaderNode() == self.nodeId()
-                        ? reads.endHere(StoredSegment.of(topic, last.number()), last)
-                        : reads.endOf(new SegmentId(topic.name(), last.number()));
-        return count.thenApply(entries -> base.getAsLong() + entries);
+        long base = last.baseOffset().orElseThrow();
+        return reads.endHere(StoredSegment.of(topic, last.number()), last)
+                .thenApply(entries -> base + entries);
     }
 
     /**
@@ -160,6 +154,25 @@ public final class RecordReads {
                             watchers.remove(watcher);
                             return watchers.isEmpty() ? null : watchers;
                         });
+    }
+
+    /**
+     * Also calls the topic's watchers once its leader, if that is another node, has an entry at a
+     * topic offset. That holds for one call of the watchers.
+     *
+     * @return false if such an entry may not be reported
+     */
+    public boolean watchLeader(TopicMetadata topic, long topicOffset) {
+        SegmentMetadata last = topic.lastSegment();
+        long base = last.baseOffset().orElse(Long.MAX_VALUE);
+        return last.leaderNode() == self.nodeId()
+                || (base <= topicOffset
+                        && leaders.watch(
+                                last.leaderNode(),
+                                topic.name(),
+                                last.number(),
+                                topicOffset - base,
+                                LeaderWatches.WATCHES_MAX / 2));
     }
 
     void wake(String topic) {

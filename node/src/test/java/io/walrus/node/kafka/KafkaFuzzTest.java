@@ -51,7 +51,8 @@ class KafkaFuzzTest {
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
                                 false,
                                 () -> true),
-                        Runnable::run);
+                        Runnable::run,
+                        reply -> {});
         private final List<ByteBuffer> replies = new ArrayList<>();
 
         List<ByteBuffer> feed(byte[] stream, int readBytes) {

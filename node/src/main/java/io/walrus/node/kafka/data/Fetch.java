@@ -2,9 +2,11 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.routing.RecordReads;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One Fetch request, which reads its partitions in rounds until it has enough or its time is up.
@@ -29,6 +32,9 @@ import org.apache.kafka.common.protocol.Errors;
  * for the whole reply, but a request that waits holds only what it has read.
  */
 final class Fetch {
+
+    /** The first version whose reply can name a preferred replica. */
+    private static final int VERSION_WITH_REPLICAS = 11;
 
     /** The first version that names topics by id. */
     private static final int VERSION_WITH_IDS = 13;
@@ -42,13 +48,14 @@ final class Fetch {
     /** How soon a waiting request notices that its client is gone or its lease has expired. */
     private static final long CHECK_MILLIS = 500;
 
-    /** The same for a partition whose leader is another node, which does not wake the request. */
+    /** The same while another node leads a partition, and does not report its entries. */
     private static final long POLL_MILLIS = 50;
 
     private final KafkaServices services;
     private final KafkaRequest request;
     private final FetchRequestData data;
     private final FetchReads reads;
+    private final PartitionReads partitionReads;
     private final MemoryBudget budget;
     private final Reservation reserved;
     private final long deadlineNanos;
@@ -62,7 +69,6 @@ final class Fetch {
 
     private volatile boolean hasNews;
     private volatile Runnable cancelTimer = () -> {};
-    private long checkMillis = CHECK_MILLIS;
     private int replyBytes;
 
     /** What the current round has reserved. */
@@ -76,6 +82,7 @@ final class Fetch {
         this.request = request;
         this.data = request.data(FetchRequestData.class);
         this.reads = reads;
+        this.partitionReads = new PartitionReads(services, request);
         this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
         this.reserved = request.memory().newReservation(budget);
         this.deadlineNanos =
@@ -87,20 +94,42 @@ final class Fetch {
             return CompletableFuture.completedStage(
                     KafkaReply.of(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
         }
+        return isBehind() ? partitionReads.catchUp().thenCompose(isCurrent -> begin()) : begin();
+    }
+
+    private boolean isBehind() {
+        var partitions = new Partitions(services);
+        for (FetchTopic topic : data.topics()) {
+            String name = nameOf(partitions.view(), topic);
+            for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
+                if (name == null
+                        || partitions.isBehind(
+                                name, wanted.partition(), wanted.currentLeaderEpoch())) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private CompletionStage<KafkaReply> begin() {
         ClusterMetadata view = services.metadata().view();
         data.topics().forEach(topic -> add(view, topic));
         round();
         return reply.whenComplete((answered, failure) -> unwatches.forEach(Runnable::run));
     }
 
+    private @Nullable String nameOf(ClusterMetadata view, FetchTopic topic) {
+        return request.version() < VERSION_WITH_IDS
+                ? topic.topic()
+                : services.topics()
+                        .topic(view, topic.topicId())
+                        .map(TopicMetadata::name)
+                        .orElse(null);
+    }
+
     private void add(ClusterMetadata view, FetchTopic topic) {
-        String name =
-                request.version() < VERSION_WITH_IDS
-                        ? topic.topic()
-                        : services.topics()
-                                .topic(view, topic.topicId())
-                                .map(TopicMetadata::name)
-                                .orElse(null);
+        String name = nameOf(view, topic);
         var topicResponse =
                 new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
         response.responses().add(topicResponse);
@@ -142,7 +171,12 @@ final class Fetch {
 
     private void read(int bytesMax) {
         CompletionStage<Void> all = CompletableFuture.completedStage(null);
-        var partitions = new Partitions(services);
+        var round =
+                new PartitionFetch.Round(
+                        new Partitions(services),
+                        partitionReads,
+                        request.rights(),
+                        followsRedirects());
         for (PartitionFetch fetch : fetches) {
             all =
                     all.thenCompose(
@@ -152,8 +186,7 @@ final class Fetch {
                                 }
                                 int bytesBefore = fetch.bytes();
                                 return fetch.read(
-                                                partitions,
-                                                request.rights(),
+                                                round,
                                                 Math.max(0, bytesMax - replyBytes),
                                                 replyBytes == 0 ? roundBytes : 0)
                                         .thenRun(
@@ -167,6 +200,15 @@ final class Fetch {
                             });
         }
         endRound(all, this::replyOrWait);
+    }
+
+    /** Other clients log an error or pause for seconds, so this node reads for them instead. */
+    private boolean followsRedirects() {
+        return switch (ClientLibrary.of(request)) {
+            case JAVA, FRANZ_GO -> true;
+            case SARAMA -> false;
+            case OTHER -> request.version() >= VERSION_WITH_LEADERS;
+        };
     }
 
     private void endRound(CompletionStage<Void> read, Runnable next) {
@@ -203,6 +245,7 @@ final class Fetch {
             // Entries may have arrived before the watch began.
             hasNews = true;
         }
+        long checkMillis = watchLeaders() ? CHECK_MILLIS : POLL_MILLIS;
         cancelTimer =
                 services.scheduler().scheduleTimeout(Math.min(millisLeft, checkMillis), this::wake);
         isWaiting.set(true);
@@ -222,17 +265,25 @@ final class Fetch {
         Runnable watcher = this::wake;
         for (PartitionFetch fetch : fetches) {
             fetch.partitionIn(view)
-                    .ifPresent(
-                            partition -> {
-                                unwatches.add(
-                                        services.plane()
-                                                .recordReads()
-                                                .watch(partition.name(), watcher));
-                                if (partition.lastSegment().leaderNode() != services.nodeId()) {
-                                    checkMillis = POLL_MILLIS;
-                                }
-                            });
+                    .map(
+                            partition ->
+                                    services.plane().recordReads().watch(partition.name(), watcher))
+                    .ifPresent(unwatches::add);
         }
+    }
+
+    /** Returns whether the next entry of every partition will wake the request. */
+    private boolean watchLeaders() {
+        ClusterMetadata view = services.metadata().view();
+        RecordReads records = services.plane().recordReads();
+        boolean isWatched = true;
+        for (PartitionFetch fetch : fetches) {
+            isWatched &=
+                    fetch.partitionIn(view)
+                            .map(partition -> records.watchLeader(partition, fetch.nextOffset()))
+                            .orElse(false);
+        }
+        return isWatched;
     }
 
     private void wake() {
@@ -247,17 +298,29 @@ final class Fetch {
         fetches.forEach(PartitionFetch::release);
     }
 
-    /** Names the current leaders, which saves a redirected consumer a Metadata request. */
+    /**
+     * Names the current leaders, which saves a redirected consumer a Metadata request. Sarama
+     * ignores them, but moves to a preferred replica at once, and keeps the records that came with
+     * it.
+     */
     private FetchResponseData withLeaders() {
-        if (request.version() >= VERSION_WITH_LEADERS) {
-            var redirected = new ArrayList<PartitionFetch>();
-            for (PartitionFetch fetch : fetches) {
-                if (fetch.result().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
-                    redirected.add(fetch);
-                }
+        boolean isSarama = ClientLibrary.of(request) == ClientLibrary.SARAMA;
+        var now = new Partitions(services);
+        for (PartitionFetch fetch : fetches) {
+            short error = fetch.result().errorCode();
+            if (error == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                    && request.version() >= VERSION_WITH_LEADERS) {
+                fetch.partitionIn(now.view())
+                        .flatMap(now::leader)
+                        .ifPresent(leader -> nameLeader(fetch, leader));
+            } else if (error == Errors.NONE.code()
+                    && isSarama
+                    && request.version() >= VERSION_WITH_REPLICAS) {
+                fetch.partitionIn(now.view())
+                        .filter(now::isLedByOtherBroker)
+                        .map(partition -> partition.lastSegment().leaderNode())
+                        .ifPresent(fetch.result()::setPreferredReadReplica);
             }
-            Partitions.nameLeaders(
-                    services, redirected, PartitionFetch::partitionIn, this::nameLeader);
         }
         return response;
     }
@@ -271,7 +334,8 @@ final class Fetch {
                             new FetchResponseData.NodeEndpoint()
                                     .setNodeId(leader.id())
                                     .setHost(leader.host())
-                                    .setPort(leader.port()));
+                                    .setPort(leader.port())
+                                    .setRack(leader.rack()));
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -53,10 +52,6 @@ final class FetchReads {
 
     FetchedRecords emptyAt(long topicOffset) {
         return new FetchedRecords(buffers, topicOffset);
-    }
-
-    CompletionStage<Long> endOf(ClusterMetadata view, TopicMetadata partition) {
-        return reads.endOf(view, partition);
     }
 
     /** Returns records that were read ahead in place of empty ones, or else the given records. */

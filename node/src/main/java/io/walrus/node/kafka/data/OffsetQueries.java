@@ -1,14 +1,13 @@
 package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.routing.RecordReads;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -24,7 +23,10 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetFo
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** Answers ListOffsets and OffsetForLeaderEpoch, one partition after the other. */
+/**
+ * Answers ListOffsets and OffsetForLeaderEpoch, one partition after the other. Any node answers,
+ * because applications see the errors of these requests.
+ */
 final class OffsetQueries {
 
     /** The first version of ListOffsets whose reply has an epoch. */
@@ -34,18 +36,47 @@ final class OffsetQueries {
     private static final int VERSION_WITH_MAX = 7;
 
     private final KafkaServices services;
-    private final RecordReads reads;
     private final TimestampSearch search;
+
+    private record Query(KafkaRequest request, Partitions partitions, PartitionReads reads) {
+        TopicMetadata find(String topic, int index, int clientEpoch) {
+            return partitions.find(topic, index, request.rights()::mayDescribe, clientEpoch);
+        }
+    }
 
     OffsetQueries(KafkaServices services) {
         this.services = services;
-        this.reads = services.plane().recordReads();
         this.search = new TimestampSearch(services);
     }
 
     CompletionStage<ListOffsetsResponseData> listOffsets(KafkaRequest request) {
-        var response = new ListOffsetsResponseData();
+        var reads = new PartitionReads(services, request);
+        return needsCurrentView(request.data(ListOffsetsRequestData.class))
+                ? reads.catchUp().thenCompose(isCurrent -> listOffsets(request, reads, isCurrent))
+                : listOffsets(request, reads, false);
+    }
+
+    /**
+     * The start of a partition is in the metadata, where a DeleteRecords may just have moved it.
+     */
+    private boolean needsCurrentView(ListOffsetsRequestData data) {
         var partitions = new Partitions(services);
+        for (var topic : data.topics()) {
+            for (ListOffsetsPartition wanted : topic.partitions()) {
+                int index = wanted.partitionIndex();
+                if (partitions.isBehind(topic.name(), index, wanted.currentLeaderEpoch())
+                        || wanted.timestamp() == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private CompletionStage<ListOffsetsResponseData> listOffsets(
+            KafkaRequest request, PartitionReads reads, boolean isCurrent) {
+        var response = new ListOffsetsResponseData();
+        var query = new Query(request, new Partitions(services), reads);
         CompletionStage<?> all = CompletableFuture.completedStage(null);
         for (var topic : request.data(ListOffsetsRequestData.class).topics()) {
             var topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
@@ -56,7 +87,7 @@ final class OffsetQueries {
                                 .setPartitionIndex(wanted.partitionIndex());
                 topicResponse.partitions().add(result);
                 all =
-                        all.thenCompose(before -> list(partitions, topic.name(), wanted, request))
+                        all.thenCompose(before -> list(query, topic.name(), wanted, isCurrent))
                                 .thenAccept(
                                         found ->
                                                 found.ifPresent(
@@ -86,33 +117,35 @@ final class OffsetQueries {
     }
 
     private CompletionStage<Optional<TimestampSearch.Found>> list(
-            Partitions partitions,
-            String topic,
-            ListOffsetsPartition wanted,
-            KafkaRequest request) {
+            Query query, String topic, ListOffsetsPartition wanted, boolean isCurrent) {
         long time = wanted.timestamp();
-
+        KafkaRequest request = query.request();
         TopicMetadata partition =
-                partitions.find(topic, wanted.partitionIndex(), request.rights()::mayDescribe);
-        partitions.requireLeader(partition, wanted.currentLeaderEpoch());
+                query.find(topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
         if (time == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+            if (!isCurrent && !query.partitions().leads(partition)) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
             return CompletableFuture.completedStage(
                     bound(TopicOffsets.startOf(partition), partition.firstSegment()));
         }
-        if (time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX) {
-            return reads.endOf(partitions.view(), partition)
-                    .thenCompose(end -> search.findLatest(partition, end, request));
-        }
-        if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+        boolean isMax =
+                time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX;
+        if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP && !isMax) {
             throw Errors.UNSUPPORTED_VERSION.exception();
         }
-        return reads.endOf(partitions.view(), partition)
-                .thenCompose(
-                        end ->
-                                time == ListOffsetsRequest.LATEST_TIMESTAMP
-                                        ? CompletableFuture.completedStage(
-                                                bound(end, partition.lastSegment()))
-                                        : search.find(partition, end, time, request));
+        return query.reads().readCurrent(partition, extent -> list(extent, time, request));
+    }
+
+    private CompletionStage<Optional<TimestampSearch.Found>> list(
+            PartitionReads.Extent extent, long time, KafkaRequest request) {
+        TopicMetadata partition = extent.partition();
+        if (time == ListOffsetsRequest.LATEST_TIMESTAMP) {
+            return CompletableFuture.completedStage(bound(extent.end(), partition.lastSegment()));
+        }
+        return time == ListOffsetsRequest.MAX_TIMESTAMP
+                ? search.findLatest(partition, extent.end(), request)
+                : search.find(partition, extent.end(), time, request);
     }
 
     private static Optional<TimestampSearch.Found> bound(
@@ -122,8 +155,29 @@ final class OffsetQueries {
     }
 
     CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request) {
-        var response = new OffsetForLeaderEpochResponseData();
+        var reads = new PartitionReads(services, request);
+        return needsCurrentView(request.data(OffsetForLeaderEpochRequestData.class))
+                ? reads.catchUp().thenCompose(isCurrent -> epochEnds(request, reads))
+                : epochEnds(request, reads);
+    }
+
+    private boolean needsCurrentView(OffsetForLeaderEpochRequestData data) {
         var partitions = new Partitions(services);
+        for (var topic : data.topics()) {
+            for (OffsetForLeaderPartition wanted : topic.partitions()) {
+                int epoch = Math.max(wanted.currentLeaderEpoch(), wanted.leaderEpoch());
+                if (partitions.isBehind(topic.topic(), wanted.partition(), epoch)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(
+            KafkaRequest request, PartitionReads reads) {
+        var response = new OffsetForLeaderEpochResponseData();
+        var query = new Query(request, new Partitions(services), reads);
         CompletionStage<?> all = CompletableFuture.completedStage(null);
         for (var topic : request.data(OffsetForLeaderEpochRequestData.class).topics()) {
             var topicResponse = new OffsetForLeaderTopicResult().setTopic(topic.topic());
@@ -132,10 +186,7 @@ final class OffsetQueries {
                 var result = new EpochEndOffset().setPartition(wanted.partition());
                 topicResponse.partitions().add(result);
                 all =
-                        all.thenCompose(
-                                        before ->
-                                                endOfEpoch(
-                                                        partitions, topic.topic(), wanted, request))
+                        all.thenCompose(before -> endOfEpoch(query, topic.topic(), wanted))
                                 .handle(
                                         (end, failure) ->
                                                 failure == null
@@ -153,31 +204,39 @@ final class OffsetQueries {
         return all.thenApply(done -> response);
     }
 
-    /**
-     * A failover raises the epoch of the segment that it interrupts, so an epoch belongs to the
-     * first segment that has reached it. An epoch that the partition has not reached has no end.
-     */
-    private CompletionStage<Long> endOfEpoch(
-            Partitions partitions,
-            String topic,
-            OffsetForLeaderPartition wanted,
-            KafkaRequest request) {
+    /** An epoch that the partition has not reached has no end, but only its leader can say so. */
+    private static CompletionStage<Long> endOfEpoch(
+            Query query, String topic, OffsetForLeaderPartition wanted) {
         TopicMetadata partition =
-                partitions.find(topic, wanted.partition(), request.rights()::mayDescribe);
-        partitions.requireLeader(partition, wanted.currentLeaderEpoch());
-        if (wanted.leaderEpoch() < 0 || wanted.leaderEpoch() > Brokers.leaderEpoch(partition)) {
+                query.find(topic, wanted.partition(), wanted.currentLeaderEpoch());
+        int epoch = wanted.leaderEpoch();
+        if (epoch < 0) {
             return CompletableFuture.completedStage(-1L);
         }
-        SegmentMetadata segment =
-                partition.segments().stream()
-                        .filter(each -> Brokers.leaderEpoch(each) >= wanted.leaderEpoch())
-                        .findFirst()
-                        .orElseThrow();
-        if (segment.state() == SegmentState.OPEN) {
-            return reads.endOf(partitions.view(), partition);
+        OptionalLong sealedEnd = sealedEndOf(partition, epoch);
+        if (sealedEnd.isPresent()) {
+            return CompletableFuture.completedStage(sealedEnd.getAsLong());
         }
-        return CompletableFuture.completedStage(
-                TopicOffsets.baseOf(partition, segment.number() + 1)
-                        .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception));
+        return query.reads()
+                .readCurrent(
+                        partition,
+                        extent ->
+                                CompletableFuture.completedStage(
+                                        epoch > Brokers.leaderEpoch(extent.partition())
+                                                ? -1
+                                                : sealedEndOf(extent.partition(), epoch)
+                                                        .orElse(extent.end())));
+    }
+
+    /**
+     * A failover raises the epoch of the segment that it interrupts, so an epoch belongs to the
+     * first segment that has reached it. Empty unless that segment is sealed.
+     */
+    private static OptionalLong sealedEndOf(TopicMetadata partition, int epoch) {
+        return partition.segments().stream()
+                .filter(each -> Brokers.leaderEpoch(each) >= epoch)
+                .findFirst()
+                .map(segment -> TopicOffsets.baseOf(partition, segment.number() + 1))
+                .orElse(OptionalLong.empty());
     }
 }

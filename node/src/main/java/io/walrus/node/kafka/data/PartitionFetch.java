@@ -2,7 +2,7 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.routing.FailingRequests;
@@ -22,6 +22,17 @@ import org.jspecify.annotations.Nullable;
 final class PartitionFetch {
 
     private static final String OPERATION = "Kafka's Fetch";
+
+    /**
+     * What the partitions of a request share while each is read once.
+     *
+     * @param followsRedirects whether the client moves to a new leader without reporting a failure
+     */
+    record Round(
+            Partitions partitions,
+            PartitionReads reads,
+            KafkaRights rights,
+            boolean followsRedirects) {}
 
     private final FetchReads reads;
     private final FailingRequests outcomes;
@@ -62,6 +73,11 @@ final class PartitionFetch {
                 : KafkaTopics.partition(view, topic, wanted.partition());
     }
 
+    /** The offset that the next read starts at. */
+    long nextOffset() {
+        return records.nextOffset();
+    }
+
     int bytes() {
         return records.bytes();
     }
@@ -90,17 +106,18 @@ final class PartitionFetch {
      * @param moreBytesMax what the reply as a whole can still take
      * @param firstBytesMax the memory for a record beyond the limits, or 0 if the reply has records
      */
-    CompletionStage<Void> read(
-            Partitions partitions, KafkaRights rights, int moreBytesMax, long firstBytesMax) {
+    CompletionStage<Void> read(Round round, int moreBytesMax, long firstBytesMax) {
         try {
-            TopicMetadata partition = find(partitions, rights);
+            TopicMetadata partition = find(round);
             int bytesMax = Math.min(bytesMax(), records.bytes() + moreBytesMax);
-            return reads.endOf(partitions.view(), partition)
-                    .thenCompose(
-                            end -> {
-                                requireInRange(partition, end);
+            return round.reads()
+                    .read(
+                            partition,
+                            extent -> {
+                                requireInRange(extent);
                                 return read(
-                                        new FetchReads.Range(partition, end, bytesMax),
+                                        new FetchReads.Range(
+                                                extent.partition(), extent.end(), bytesMax),
                                         firstBytesMax);
                             })
                     .handle((done, failure) -> endRead(partition, failure));
@@ -131,21 +148,32 @@ final class PartitionFetch {
         return fail(failure);
     }
 
-    private TopicMetadata find(Partitions partitions, KafkaRights rights) {
+    private TopicMetadata find(Round round) {
         if (topic == null) {
             throw Errors.UNKNOWN_TOPIC_ID.exception();
         }
-        TopicMetadata partition = partitions.find(topic, wanted.partition(), rights::mayRead);
+        TopicMetadata partition =
+                round.partitions()
+                        .find(
+                                topic,
+                                wanted.partition(),
+                                round.rights()::mayRead,
+                                wanted.currentLeaderEpoch());
         if (range != null && range.partition().id() != partition.id()) {
             throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
         }
-
-        partitions.requireLeader(partition, wanted.currentLeaderEpoch());
+        // A client ignores a leader whose epoch is not newer than the one that it knows.
+        if (round.followsRedirects()
+                && round.partitions().isLedByOtherBroker(partition)
+                && wanted.currentLeaderEpoch() < Brokers.leaderEpoch(partition)) {
+            throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+        }
         return partition;
     }
 
-    private void requireInRange(TopicMetadata partition, long end) {
-        long start = TopicOffsets.startOf(partition);
+    private void requireInRange(PartitionReads.Extent extent) {
+        long start = extent.start();
+        long end = extent.end();
         result.setHighWatermark(end).setLastStableOffset(end).setLogStartOffset(start);
         if (records.nextOffset() < start || records.nextOffset() > end) {
             throw Errors.OFFSET_OUT_OF_RANGE.exception();

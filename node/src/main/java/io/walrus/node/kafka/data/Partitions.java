@@ -10,14 +10,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The partitions of one request in one view of the metadata, and whether this node serves them. */
+/** The partitions of one request in one view of the metadata, and the brokers that lead them. */
 final class Partitions {
 
     private final ClusterMetadata view;
@@ -48,43 +46,38 @@ final class Partitions {
     }
 
     /**
-     * Refuses a client that should use another node. A client with an older epoch is served if this
-     * node still leads, because every rollover raises the epoch.
+     * Like the other overload, for a request that names a leader epoch. An older epoch is served,
+     * because every rollover raises it.
      */
-    void requireLeader(TopicMetadata partition, int clientEpoch) {
+    TopicMetadata find(String topic, int index, Predicate<String> right, int clientEpoch) {
+        TopicMetadata partition = find(topic, index, right);
         if (clientEpoch > Brokers.leaderEpoch(partition)) {
             throw Errors.UNKNOWN_LEADER_EPOCH.exception();
         }
-        if (Brokers.leader(brokers, partition).filter(leader -> leader.id() == nodeId).isEmpty()) {
-            throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
-        }
+        return partition;
     }
 
-    /** The broker that a redirected client should use for a partition. */
+    /** Whether a client may have heard of this partition or epoch from a node that is ahead. */
+    boolean isBehind(String topic, int index, int clientEpoch) {
+        return KafkaTopics.partition(view, topic, index)
+                .filter(partition -> clientEpoch <= Brokers.leaderEpoch(partition))
+                .isEmpty();
+    }
+
+    boolean leads(TopicMetadata partition) {
+        return partition.lastSegment().leaderNode() == nodeId;
+    }
+
+    /** Whether a client could reach the partition's leader directly, on another broker. */
+    boolean isLedByOtherBroker(TopicMetadata partition) {
+        int leader = partition.lastSegment().leaderNode();
+        return leader != nodeId && brokers.stream().anyMatch(broker -> broker.id() == leader);
+    }
+
+    /** The broker that a client should use for a partition. */
     record Leader(Node broker, int epoch) {}
 
-    /**
-     * Looks up the leaders of the redirected partitions of a reply, all in the latest view. A
-     * partition that has no leader at the moment is skipped.
-     */
-    static <T> void nameLeaders(
-            KafkaServices services,
-            List<T> redirected,
-            BiFunction<T, ClusterMetadata, Optional<TopicMetadata>> partitionOf,
-            BiConsumer<T, Leader> name) {
-        if (redirected.isEmpty()) {
-            return;
-        }
-        var now = new Partitions(services);
-        for (T result : redirected) {
-            partitionOf
-                    .apply(result, now.view)
-                    .flatMap(now::leader)
-                    .ifPresent(leader -> name.accept(result, leader));
-        }
-    }
-
-    private Optional<Leader> leader(TopicMetadata partition) {
+    Optional<Leader> leader(TopicMetadata partition) {
         return Brokers.leader(brokers, partition)
                 .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
     }

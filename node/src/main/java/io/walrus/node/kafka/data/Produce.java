@@ -6,6 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -21,12 +22,15 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -37,7 +41,6 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -45,8 +48,9 @@ import org.jspecify.annotations.Nullable;
  * One Produce request. Each partition's batch becomes one atomic append, and every value of {@code
  * acks} gets the durability of a native append.
  *
- * <p>Leadership moves at every rollover. An idempotent producer is sent to the new leader, because
- * its resend cannot duplicate or reorder anything. The batches of other producers are forwarded.
+ * <p>Leadership moves at rollovers, so a batch is forwarded if another node leads its partition. An
+ * idempotent producer finds that leader in the reply. Other producers do not, because their next
+ * batches could overtake those that are still being forwarded.
  *
  * <p>A batch is decompressed only once its memory is reserved, and releases that memory when its
  * append ends. While a batch waits for memory, the later batches and requests of the connection
@@ -58,11 +62,18 @@ final class Produce {
     /** The first version whose reply can name the current leader. */
     private static final int VERSION_WITH_LEADERS = 10;
 
+    /** How long a batch waits for earlier ones that another node may still be forwarding. */
+    private static final long GAP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long GAP_PAUSE_MILLIS = 5;
+
     private final KafkaServices services;
     private final KafkaRequest request;
     private final Decompression decompression;
     private final ProduceResponseData response = new ProduceResponseData();
     private final Deque<Unstarted> unstarted = new ArrayDeque<>();
+    private final Set<PartitionProduceResponse> idempotent =
+            Collections.newSetFromMap(new IdentityHashMap<>(4));
     private final List<CompletionStage<?>> appends = new ArrayList<>();
     private final CompletableFuture<Void> allStarted = new CompletableFuture<>();
     private Partitions partitions;
@@ -94,10 +105,36 @@ final class Produce {
                 unstarted.add(new Unstarted(topic.name(), batch, result));
             }
         }
-        startAppends();
+        if (unstarted.stream().anyMatch(this::needsCurrentView)) {
+            request.holdsBack().accept(true);
+            var unused = new PartitionReads(services, request).catchUp().thenRun(this::startLate);
+        } else {
+            startAppends();
+        }
         return allStarted
                 .thenCompose(started -> Partitions.all(appends))
                 .thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
+    }
+
+    /** A refusal must not rest on metadata that is older than the client's. */
+    private boolean needsCurrentView(Unstarted batch) {
+        return KafkaTopics.partition(partitions.view(), batch.topic(), batch.data().index())
+                .map(this::prefersRedirect)
+                .orElse(true);
+    }
+
+    /** franz-go follows a redirect at once and reports nothing, but ignores any other hint. */
+    private boolean prefersRedirect(TopicMetadata partition) {
+        return partitions.isLedByOtherBroker(partition)
+                && request.version() >= VERSION_WITH_LEADERS
+                && ClientLibrary.of(request) == ClientLibrary.FRANZ_GO
+                && request.data(ProduceRequestData.class).acks() == -1;
+    }
+
+    private void startLate() {
+        request.holdsBack().accept(false);
+        partitions = new Partitions(services);
+        startAppends();
     }
 
     /** Starts the appends in order, until one has to wait for memory. Event loop only. */
@@ -149,7 +186,6 @@ final class Produce {
         try {
             partitions = new Partitions(services);
             TopicMetadata partition = partitionOf(next);
-            requireLeaderIfIdempotent(partition, batch.batch());
             appends.add(append(partition, batch, granted, next.result()));
         } catch (RuntimeException | Error thrown) {
             granted.close();
@@ -185,14 +221,13 @@ final class Produce {
         if (request.data(ProduceRequestData.class).acks() == -1) {
             InSyncReplicas.require(partition, services);
         }
-        requireLeaderIfIdempotent(partition, records.firstBatch());
-        return records;
-    }
-
-    private void requireLeaderIfIdempotent(TopicMetadata partition, RecordBatch batch) {
-        if (batch.hasProducerId()) {
-            partitions.requireLeader(partition, -1);
+        if (records.firstBatch().hasProducerId()) {
+            if (prefersRedirect(partition)) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
+            idempotent.add(batch.result());
         }
+        return records;
     }
 
     private CompletionStage<?> append(
@@ -207,13 +242,10 @@ final class Produce {
                                     measured.convert(
                                             BatchRules.of(partition, services), decompression);
                             result.setLogStartOffset(TopicOffsets.startOf(partition));
-                            var settled = new CompletableFuture<AppendResult>();
-                            services.router()
-                                    .append(
-                                            partition.name(),
-                                            requestOf(batch, partition),
-                                            (count, outcome) -> settled.complete(outcome));
-                            return settled;
+                            return store(
+                                    partition,
+                                    requestOf(batch, partition),
+                                    services.scheduler().nanoTime() + GAP_NANOS_MAX);
                         })
                 .thenCompose(
                         outcome ->
@@ -222,6 +254,36 @@ final class Produce {
                                                 reported ->
                                                         withAppendTime(
                                                                 partition, outcome, result)));
+    }
+
+    /**
+     * A producer that has just learned of the leader may have earlier batches in flight at another
+     * node. This batch then arrives first, and is refused until they are stored.
+     */
+    private CompletionStage<AppendResult> store(
+            TopicMetadata partition, AppendRequest append, long gapDeadlineNanos) {
+        var settled = new CompletableFuture<AppendResult>();
+        services.router()
+                .append(partition.name(), append, (count, outcome) -> settled.complete(outcome));
+        return settled.thenCompose(
+                outcome ->
+                        outcome instanceof AppendResult.Failed failed
+                                        && failed.code() == ErrorCode.OUT_OF_ORDER
+                                        && hasRolledOver(partition)
+                                        && services.scheduler().nanoTime() - gapDeadlineNanos < 0
+                                ? services.scheduler()
+                                        .delay(GAP_PAUSE_MILLIS)
+                                        .thenComposeAsync(
+                                                later -> store(partition, append, gapDeadlineNanos),
+                                                request.eventLoop())
+                                : CompletableFuture.completedStage(outcome));
+    }
+
+    private boolean hasRolledOver(TopicMetadata partition) {
+        return StoredTopic.of(partition)
+                .knownIn(services.metadata().view())
+                .filter(now -> now.lastSegment().number() > 1)
+                .isPresent();
     }
 
     private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {
@@ -249,7 +311,7 @@ final class Produce {
         if (outcome instanceof AppendResult.Failed failed) {
             fail(
                     result,
-                    errorOf(failed.code()),
+                    errorOf(failed.code(), topic),
                     failed.code() == ErrorCode.UNKNOWN
                             ? "the partition's leader failed or did not answer in time; the batch may have been stored"
                             : failed.message());
@@ -299,10 +361,19 @@ final class Produce {
                 });
     }
 
-    /** A batch that is too large to forward fits if the producer sends it to the leader itself. */
+    /** A leader with lower limits for other nodes may still take the batch from its producer. */
+    private Errors errorOf(ErrorCode code, StoredTopic topic) {
+        var now = new Partitions(services);
+        return code == ErrorCode.TOO_LARGE
+                        && topic.knownIn(now.view()).filter(now::isLedByOtherBroker).isPresent()
+                ? Errors.NOT_LEADER_OR_FOLLOWER
+                : errorOf(code);
+    }
+
     private static Errors errorOf(ErrorCode code) {
         return switch (code) {
-            case NO_LEADER, STOPPING, TOO_LARGE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case NO_LEADER, STOPPING -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case OUT_OF_ORDER -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case OLD_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;
@@ -334,38 +405,43 @@ final class Produce {
         return KafkaReply.NONE;
     }
 
-    /** Names the current leaders, which saves a redirected producer its backoff. */
+    /**
+     * Names the current leaders. That saves a redirected producer its backoff, and librdkafka also
+     * moves to the leader of a batch that was stored.
+     */
     private ProduceResponseData withLeaders() {
-        if (request.version() >= VERSION_WITH_LEADERS) {
-            var redirected = new ArrayList<Redirect>();
-            for (TopicProduceResponse topic : response.responses()) {
-                for (PartitionProduceResponse result : topic.partitionResponses()) {
-                    if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
-                        redirected.add(new Redirect(topic.name(), result));
-                    }
-                }
+        if (request.version() < VERSION_WITH_LEADERS) {
+            return response;
+        }
+        var now = new Partitions(services);
+        for (TopicProduceResponse topic : response.responses()) {
+            for (PartitionProduceResponse result : topic.partitionResponses()) {
+                KafkaTopics.partition(now.view(), topic.name(), result.index())
+                        .filter(partition -> namesLeader(result, now.isLedByOtherBroker(partition)))
+                        .flatMap(now::leader)
+                        .ifPresent(leader -> nameLeader(result, leader));
             }
-            Partitions.nameLeaders(services, redirected, Redirect::partitionIn, this::nameLeader);
         }
         return response;
     }
 
-    private record Redirect(String topic, PartitionProduceResponse result) {
-        Optional<TopicMetadata> partitionIn(ClusterMetadata view) {
-            return KafkaTopics.partition(view, topic, result.index());
-        }
+    private boolean namesLeader(PartitionProduceResponse result, boolean hasMoved) {
+        return result.errorCode() == Errors.NONE.code()
+                ? hasMoved && idempotent.contains(result)
+                : result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code();
     }
 
-    private void nameLeader(Redirect redirect, Partitions.Leader current) {
+    private void nameLeader(PartitionProduceResponse result, Partitions.Leader current) {
         Node leader = current.broker();
-        redirect.result().currentLeader().setLeaderId(leader.id()).setLeaderEpoch(current.epoch());
+        result.currentLeader().setLeaderId(leader.id()).setLeaderEpoch(current.epoch());
         if (response.nodeEndpoints().find(leader.id()) == null) {
             response.nodeEndpoints()
                     .add(
                             new ProduceResponseData.NodeEndpoint()
                                     .setNodeId(leader.id())
                                     .setHost(leader.host())
-                                    .setPort(leader.port()));
+                                    .setPort(leader.port())
+                                    .setRack(leader.rack()));
         }
     }
 }

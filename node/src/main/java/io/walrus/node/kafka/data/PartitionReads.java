@@ -1,0 +1,187 @@
+package io.walrus.node.kafka.data;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Runs the reads of one request, whichever node leads their partitions and even while a leader
+ * changes. The calls must follow each other, on any thread.
+ *
+ * <p>A read that waits holds up the other partitions of its request. After one wait has timed out,
+ * the request therefore reads only what this node can answer at once.
+ */
+final class PartitionReads {
+
+    /** A wait must end long before the client gives up on its request. */
+    private static final int WAITS_PER_RPC = 4;
+
+    /** Each further attempt means that the partition has changed again. */
+    private static final int ATTEMPTS_MAX = 4;
+
+    /** The topic offsets {@code [start, end)} that a partition's leader has confirmed. */
+    record Extent(TopicMetadata partition, long start, long end) {}
+
+    private final KafkaServices services;
+    private final KafkaRequest request;
+    private volatile boolean hasTimedOut;
+
+    PartitionReads(KafkaServices services, KafkaRequest request) {
+        this.services = services;
+        this.request = request;
+    }
+
+    /** Completes on the event loop, with whether this node has caught up with the metadata. */
+    CompletionStage<Boolean> catchUp() {
+        return briefly(services.metadata()::catchUp, false)
+                .thenApplyAsync(isCurrent -> isCurrent, request.eventLoop());
+    }
+
+    /** Reads entries. The extent may end in a segment that its partition does not list yet. */
+    <T> CompletionStage<T> read(
+            TopicMetadata partition, Function<Extent, CompletionStage<T>> read) {
+        return attempt(StoredTopic.of(partition), false, read, ATTEMPTS_MAX);
+    }
+
+    /** Like {@link #read}, with a partition that has every segment and epoch up to the end. */
+    <T> CompletionStage<T> readCurrent(
+            TopicMetadata partition, Function<Extent, CompletionStage<T>> read) {
+        return attempt(StoredTopic.of(partition), true, read, ATTEMPTS_MAX);
+    }
+
+    private <T> CompletionStage<T> attempt(
+            StoredTopic topic,
+            boolean needsCurrent,
+            Function<Extent, CompletionStage<T>> read,
+            int attemptsLeft) {
+        ClusterMetadata view = services.metadata().view();
+        TopicMetadata partition = partitionIn(view, topic);
+        return extentOf(view, partition, needsCurrent)
+                .thenCompose(read)
+                .exceptionallyCompose(
+                        failure -> {
+                            if (attemptsLeft == 1 || !mayBeOutdated(failure)) {
+                                return CompletableFuture.failedStage(failure);
+                            }
+                            return catchUp()
+                                    .thenCompose(
+                                            isCurrent ->
+                                                    latest(topic).equals(partition)
+                                                            ? CompletableFuture.failedStage(failure)
+                                                            : attempt(
+                                                                    topic,
+                                                                    needsCurrent,
+                                                                    read,
+                                                                    attemptsLeft - 1));
+                        });
+    }
+
+    private static boolean mayBeOutdated(Throwable failure) {
+        return Partitions.readError(failure) == Errors.NOT_LEADER_OR_FOLLOWER;
+    }
+
+    /** Offsets are unknown only after a failure, and possibly for long, so that does not wait. */
+    private CompletionStage<Extent> extentOf(
+            ClusterMetadata view, TopicMetadata partition, boolean needsCurrent) {
+        if (TopicOffsets.firstSealing(partition).isPresent()) {
+            return CompletableFuture.failedStage(
+                    new RefusedException(TopicOffsets.unknown(view, partition)));
+        }
+        if (partition.lastSegment().leaderNode() != services.nodeId()) {
+            return askLeader(partition, needsCurrent);
+        }
+        return services.plane()
+                .recordReads()
+                .endHere(partition)
+                .thenApply(end -> new Extent(partition, TopicOffsets.startOf(partition), end))
+                .exceptionallyCompose(rollsOver -> askLeader(partition, needsCurrent));
+    }
+
+    /** The router holds the question until the partition has a leader that can answer it. */
+    private CompletionStage<Extent> askLeader(TopicMetadata partition, boolean needsCurrent) {
+        Reply late =
+                new Reply.Err(
+                        ErrorCode.NO_LEADER,
+                        "the leader of %s did not answer in time".formatted(partition.name()));
+        CompletionStage<Reply> answered = briefly(() -> askOffsets(partition), late);
+        if (needsCurrent) {
+            answered =
+                    answered.thenCompose(
+                            reply ->
+                                    catchUp()
+                                            .thenApply(
+                                                    isCurrent ->
+                                                            isCurrent
+                                                                    ? reply
+                                                                    : Refusals.unreachable()));
+        }
+        return answered.thenApply(reply -> extentIn(reply, latest(StoredTopic.of(partition))));
+    }
+
+    private CompletionStage<Reply> askOffsets(TopicMetadata partition) {
+        var answered = new CompletableFuture<Reply>();
+        var question = new RecordCommand.Offsets(partition.name());
+        services.router()
+                .ask(
+                        new PinnedCommand(partition.id(), 0, question),
+                        false,
+                        request.connected(),
+                        answered::complete);
+        return answered;
+    }
+
+    private static Extent extentIn(Reply reply, TopicMetadata partition) {
+        if (reply instanceof Reply.Err refusal) {
+            throw new RefusedException(refusal);
+        }
+        var offsets = new JsonObject(((Reply.Json) reply).text());
+        long start = Math.max(offsets.getLong("start"), TopicOffsets.startOf(partition));
+        return new Extent(partition, start, Math.max(start, offsets.getLong("end")));
+    }
+
+    private <T> CompletionStage<T> briefly(Supplier<CompletionStage<T>> wait, T late) {
+        if (hasTimedOut) {
+            return CompletableFuture.completedStage(late);
+        }
+        var first = new CompletableFuture<T>();
+        Runnable cancel =
+                services.scheduler()
+                        .scheduleTimeout(
+                                services.options().rpcTimeoutMillis() / WAITS_PER_RPC,
+                                () -> {
+                                    hasTimedOut = true;
+                                    first.complete(late);
+                                });
+        var unused =
+                wait.get()
+                        .thenAccept(
+                                result -> {
+                                    cancel.run();
+                                    first.complete(result);
+                                });
+        return first;
+    }
+
+    private TopicMetadata latest(StoredTopic topic) {
+        return partitionIn(services.metadata().view(), topic);
+    }
+
+    private static TopicMetadata partitionIn(ClusterMetadata view, StoredTopic topic) {
+        return topic.knownIn(view).orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+    }
+}
