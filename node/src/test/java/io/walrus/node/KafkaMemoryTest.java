@@ -174,6 +174,56 @@ final class KafkaMemoryTest {
                 .isBetween(1_000, 2_000);
     }
 
+    @Test
+    void fetchWaitsForTheMemoryOfARecordThatIsLargerThanItExpected() throws IOException {
+        storeLargeRecord();
+        Reservation others = occupy(Use.REPLIES, 3 << 19);
+        var wanted = new FetchRequestData.FetchPartition().setPartitionMaxBytes(100);
+        RawKafkaClient consumer = CLUSTER.connect(1);
+
+        consumer.send(
+                new FetchRequestData()
+                        .setTopics(
+                                List.of(
+                                        new FetchRequestData.FetchTopic()
+                                                .setTopic(topic)
+                                                .setPartitions(List.of(wanted)))),
+                FETCH);
+
+        await().until(() -> budget(Use.REPLIES).waiting() == 1);
+        assertThat(budget(Use.REPLIES).freeBytes()).isEqualTo(3 << 19);
+        others.close();
+        assertThat(
+                        consumer.receive(FetchResponseData.class)
+                                .responses()
+                                .get(0)
+                                .partitions()
+                                .get(0)
+                                .records()
+                                .sizeInBytes())
+                .isGreaterThan(3 << 20);
+    }
+
+    private void storeLargeRecord() throws IOException {
+        RawKafkaClient producer = CLUSTER.connect(1);
+        producer.send(
+                produce(
+                        MemoryRecords.withRecords(
+                                Compression.gzip().build(),
+                                new SimpleRecord(1, new byte[3 << 20]))),
+                PRODUCE);
+        assertThat(offsets(producer)).containsExactly(0L);
+    }
+
+    @Test
+    void batchesOfOneRequestMayTogetherExceedTheShareForRequests() throws IOException {
+        RawKafkaClient producer = CLUSTER.connect(1);
+
+        producer.send(produce(batch("gzip", 2_500), batch("gzip", 2_500)), PRODUCE);
+
+        assertThat(offsets(producer)).containsExactly(0L, 2_500L);
+    }
+
     private static MemoryBudget budget(Use use) {
         return CLUSTER.node(1).memory().budget(use);
     }

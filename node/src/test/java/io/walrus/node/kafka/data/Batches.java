@@ -19,6 +19,9 @@ final class Batches {
 
     static final long NOW_MILLIS = 1_000_000;
 
+    /** The base timestamp of a batch from {@link #around}. */
+    static final long BASE_MILLIS = 5;
+
     /** The append time of every record. */
     static final long APPENDED_MILLIS = 777;
 
@@ -49,8 +52,8 @@ final class Batches {
                 (byte) 2,
                 codec,
                 TimestampType.CREATE_TIME,
-                5,
-                5,
+                BASE_MILLIS,
+                BASE_MILLIS,
                 -1,
                 (short) -1,
                 -1,
