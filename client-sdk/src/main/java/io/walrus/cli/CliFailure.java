@@ -14,35 +14,11 @@ final class CliFailure extends RuntimeException {
     private static final String READER_GONE =
             "cannot write to standard output: the pipe was closed";
 
-    /** Replaces what a node of an earlier release says about a new verb or a partition's name. */
-    private static final String NEEDS_UPGRADE =
-            "the node runs an earlier release, which has no records, topic offsets or partitions; upgrade all nodes of the cluster";
-
     private final int exitCode;
 
     CliFailure(int exitCode, String message) {
-        super(inCommands(message), null, false, false);
+        super(FailureWording.inCommands(message), null, false, false);
         this.exitCode = exitCode;
-    }
-
-    /** Replaces verbs of the protocol in messages by the commands for them. */
-    private static String inCommands(String message) {
-        return message.replace("create it with REGISTER", "create it with walrus topic create")
-                .replace(
-                        "(SEEK moves it back)", "(use 'walrus cursor seek --back' to move it back)")
-                .replaceFirst(
-                        "STATE (tells|lists) its segments",
-                        "'walrus topic describe' lists its segments")
-                .replace("send AUTH <token> first", "pass it with --token-file FILE")
-                .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
-                .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
-                .replace("LEAVE does that", "use 'walrus node leave' instead")
-                .replaceFirst(
-                        "no such command: .?(APPENDR|READR|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
-                        NEEDS_UPGRADE)
-                .replaceFirst("a name is 1-128 .*; came: .?[\\w.-]+@\\d+.?$", NEEDS_UPGRADE)
-                .replaceFirst("SKIP (\\S+) 0 0 moves", "'walrus cursor skip $1' moves")
-                .replaceFirst("REMOVE (\\d+) force gives", "'walrus node remove $1 --force' gives");
     }
 
     static CliFailure of(WalrusClientException failure) {

@@ -26,7 +26,9 @@ import java.util.Map;
  * @param argumentCharset the charset with which the process decoded its arguments
  * @param historyFile the file in which the prompt saves its history
  * @param defaultAddress the servers that a command without {@code --addr} connects to, or empty for
- *     127.0.0.1:8080
+ *     those of a profile or 127.0.0.1:8080
+ * @param environment the environment variables, which supply the other {@link ConnectionSetting}s
+ *     and locate the home directory; without them, commands use no profile
  */
 public record CliStreams(
         InputStream in,
@@ -38,9 +40,36 @@ public record CliStreams(
         boolean colour,
         Charset argumentCharset,
         Path historyFile,
-        String defaultAddress) {
+        String defaultAddress,
+        Map<String, String> environment) {
 
     private static final int OUT_BYTES = 64 << 10;
+
+    /** Creates streams without environment variables. */
+    public CliStreams(
+            InputStream in,
+            OutputStream out,
+            PrintStream err,
+            boolean inIsTerminal,
+            boolean outShowsBlocks,
+            boolean errIsTerminal,
+            boolean colour,
+            Charset argumentCharset,
+            Path historyFile,
+            String defaultAddress) {
+        this(
+                in,
+                out,
+                err,
+                inIsTerminal,
+                outShowsBlocks,
+                errIsTerminal,
+                colour,
+                argumentCharset,
+                historyFile,
+                defaultAddress,
+                Map.of());
+    }
 
     /** Creates streams without a default address. */
     public CliStreams(
@@ -85,7 +114,35 @@ public record CliStreams(
                 outIsTerminal && errIsTerminal && !isColourRefused,
                 charsetOfArguments(),
                 Path.of(System.getProperty("user.home"), ".walrus_history"),
-                environment.getOrDefault("WALRUS_ADDR", "").strip());
+                addressIn(environment),
+                environment);
+    }
+
+    /** Returns the same streams with other environment variables, including {@code WALRUS_ADDR}. */
+    public CliStreams withEnvironment(Map<String, String> variables) {
+        return new CliStreams(
+                in,
+                out,
+                err,
+                inIsTerminal,
+                outShowsBlocks,
+                errIsTerminal,
+                colour,
+                argumentCharset,
+                historyFile,
+                addressIn(variables),
+                variables);
+    }
+
+    /** Leaves out the environment, which may contain secrets. */
+    @Override
+    public String toString() {
+        return "CliStreams[historyFile=%s, defaultAddress=%s]"
+                .formatted(historyFile, defaultAddress);
+    }
+
+    private static String addressIn(Map<String, String> environment) {
+        return environment.getOrDefault(ConnectionSetting.ADDR.variable(), "").strip();
     }
 
     private static Charset charsetOfArguments() {

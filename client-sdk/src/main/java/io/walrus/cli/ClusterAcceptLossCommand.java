@@ -141,7 +141,7 @@ final class ClusterAcceptLossCommand implements Runnable {
                         : "it keeps only the entries on node " + String.join(" and ", remaining);
         return "it was not sealed, so "
                 + end
-                + "; later entries reuse the lost offsets, and GET may repeat entries";
+                + "; later entries reuse the lost offsets, and 'walrus get' may repeat entries";
     }
 
     private static String counted(int segments) {

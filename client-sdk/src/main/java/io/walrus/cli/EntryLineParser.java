@@ -14,6 +14,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.text.JsonText;
+import io.walrus.text.NearNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -24,13 +25,17 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Parses one {@link EntryLine}. Only the fields that make up the entry can be invalid: a place or a
- * time in another form is treated as absent, and unknown fields are skipped.
+ * time in another form is treated as absent, and unknown fields are reported and skipped.
  */
 final class EntryLineParser {
 
@@ -38,6 +43,21 @@ final class EntryLineParser {
     private static final int DIGITS_MAX = 18;
     private static final int NESTING_MAX = 100_000;
     private static final char BYTE_ORDER_MARK = '\ufeff';
+
+    /** The fields that only format 2 has, apart from the times, which mean the same in format 1. */
+    private static final List<String> RECORD_FIELDS =
+            List.of("partition", "key_base64", "null_value");
+
+    /** The fields that may appear only once, besides those that hold the value. */
+    private static final List<String> SINGLE_FIELDS =
+            List.of(
+                    EntryLine.FORMAT,
+                    "key",
+                    "headers",
+                    "timestamp",
+                    "not_before",
+                    "partition",
+                    "null_value");
 
     /** Stands for bytes that are not UTF-8. As a lone surrogate, it cannot get into an entry. */
     private static final String NOT_UTF8 = "\udcff";
@@ -61,6 +81,8 @@ final class EntryLineParser {
 
     private final CharBuffer line;
     private final JsonParser parser;
+    private final BiConsumer<String, Supplier<String>> ignored;
+    private final Set<String> seen = new HashSet<>();
     private String field = "";
     private String otherFields = "";
     private long segment = -1;
@@ -74,18 +96,29 @@ final class EntryLineParser {
     private @Nullable Integer partition;
     private boolean isNullValue;
 
-    private EntryLineParser(CharBuffer line, JsonParser parser, boolean isRecord) {
+    private EntryLineParser(
+            CharBuffer line,
+            JsonParser parser,
+            boolean isRecord,
+            BiConsumer<String, Supplier<String>> ignored) {
+        this.ignored = ignored;
         this.isRecord = isRecord;
         this.line = line;
         this.parser = parser;
     }
 
+    static EntryLine parse(byte[] bytes) {
+        return parse(bytes, (field, reason) -> {});
+    }
+
     /**
      * Parses a line without its newline.
      *
+     * @param ignored takes the name of each field that is not imported, and can ask for the reason
+     *     at once
      * @throws IllegalArgumentException if it is not an entry; the message says why
      */
-    static EntryLine parse(byte[] bytes) {
+    static EntryLine parse(byte[] bytes, BiConsumer<String, Supplier<String>> ignored) {
         try {
             CharBuffer line =
                     StandardCharsets.UTF_8
@@ -98,7 +131,7 @@ final class EntryLineParser {
                 line.put(0, ' ');
             }
             try (JsonParser parser = JSON.createParser(line.array(), 0, line.limit())) {
-                return new EntryLineParser(line, parser, isRecord(line)).parse();
+                return new EntryLineParser(line, parser, isRecord(line), ignored).parse();
             }
         } catch (IOException impossible) {
             throw new IllegalStateException(impossible);
@@ -178,10 +211,19 @@ final class EntryLineParser {
 
     private void readField(JsonToken value) throws IOException {
         // Tools that give all records the same fields write null for a missing one.
-        if (value == JsonToken.VALUE_NULL || (isRecord && readRecordField(value))) {
+        if (value == JsonToken.VALUE_NULL) {
+            return;
+        }
+        if (SINGLE_FIELDS.contains(field) && !seen.add(field)) {
+            throw invalid("expected one field %s, found two".formatted(quoted(field)));
+        }
+        if (isRecord && readRecordField(value)) {
             return;
         }
         switch (field) {
+            case EntryLine.FORMAT, "topic_offset" -> {}
+            case "not_before" -> attributes = attributes.withNotBefore(exactTime());
+            case "timestamp" -> readTimestamp();
             case "segment" -> segment = number(value);
             case "offset" -> offset = number(value);
             case "time" -> time = time(parser.getText());
@@ -202,17 +244,35 @@ final class EntryLineParser {
                 if (otherFields.length() < 3 * SHOWN_CHARS_MAX) {
                     otherFields += (otherFields.isEmpty() ? "" : ", ") + quoted(field);
                 }
+                ignored.accept(shortened(field), this::whyIgnored);
             }
         }
+    }
+
+    /** The files of other programs often have a timestamp in some other form, and no marker. */
+    private void readTimestamp() throws IOException {
+        try {
+            attributes = attributes.withTimestamp(exactTime());
+        } catch (IllegalArgumentException otherForm) {
+            if (isRecord) {
+                throw otherForm;
+            }
+            ignored.accept(field, otherForm::getMessage);
+        }
+    }
+
+    private String whyIgnored() {
+        if (RECORD_FIELDS.contains(field)) {
+            return "it requires \"walrus_format\":2 on the line";
+        }
+        String question = NearNames.question(shortened(field), SINGLE_FIELDS);
+        return "it is not part of an entry" + (question.isEmpty() ? "" : "; " + question);
     }
 
     /** Reads a field of format 2, or returns false if the field means the same in format 1. */
     private boolean readRecordField(JsonToken value) throws IOException {
         switch (field) {
-            case EntryLine.FORMAT, "topic_offset" -> {}
             case "partition" -> partition = partition(value);
-            case "timestamp" -> attributes = attributes.withTimestamp(exactTime());
-            case "not_before" -> attributes = attributes.withNotBefore(exactTime());
             case "headers" ->
                     attributes =
                             new TopicRecord(

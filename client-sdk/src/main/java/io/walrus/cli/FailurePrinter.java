@@ -17,7 +17,7 @@ final class FailurePrinter
     public int handleParseException(CommandLine.ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
         PrintWriter err = command.getErr();
-        err.println(line(reason(failure)));
+        err.println(line(command.getCommandSpec().qualifiedName(), reason(failure)));
         err.println(
                 "Try '"
                         + command.getCommandSpec().qualifiedName()
@@ -51,14 +51,16 @@ final class FailurePrinter
     }
 
     private static int print(CommandLine command, String message, int exitCode) {
-        command.getErr().println(line(message));
+        command.getErr().println(line(command.getCommandSpec().qualifiedName(), message));
         command.getErr().flush();
         return exitCode;
     }
 
-    /** The line that reports a failure. */
-    static String line(String message) {
-        return "walrus: " + message.replace('\n', ' ');
+    /** The line that reports the failure of a command, such as {@code walrus put}. */
+    static String line(String command, String message) {
+        return "walrus: "
+                + FailureWording.withoutTokens(FailureWording.naming(command, message))
+                        .replace('\n', ' ');
     }
 
     private static String reason(CommandLine.ParameterException failure) {

@@ -86,7 +86,7 @@ final class FastPathCall {
             if (failure.isReaderGone()) {
                 return OptionalInt.of(FailurePrinter.readerGone(request.verb() == Verb.GET));
             }
-            writer.note(FailurePrinter.line(failure.getMessage()));
+            writer.note(FailurePrinter.line(request.commandName(), failure.getMessage()));
             return OptionalInt.of(failure.exitCode());
         } catch (IOException notClosed) {
             // The answer has been printed already.

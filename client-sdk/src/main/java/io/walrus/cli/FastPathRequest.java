@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * A command that is one request and is written in the plainest way: {@code put TOPIC [--record-key
@@ -193,6 +194,11 @@ record FastPathRequest(String host, int port, Verb verb, String topic, byte[] da
                 .putInt(bytes.length)
                 .put(bytes)
                 .array();
+    }
+
+    /** The command as it was typed, without its arguments. */
+    String commandName() {
+        return "walrus " + (verb == Verb.APPENDR ? "put" : verb.name().toLowerCase(Locale.ROOT));
     }
 
     /** Where it goes, as messages name it. */

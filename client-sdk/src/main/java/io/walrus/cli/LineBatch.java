@@ -13,16 +13,15 @@ final class LineBatch {
 
     private static final int HEAD_BYTES = 4;
 
-    private final long firstLine;
     private final List<TopicRecord> lines = new ArrayList<>();
+    private long firstLine;
     private int bytes;
     private long textBytes;
 
-    LineBatch(long firstLine) {
-        this.firstLine = firstLine;
-    }
-
-    void add(TopicRecord line, int lineBytes) {
+    void add(TopicRecord line, int lineBytes, long lineNumber) {
+        if (lines.isEmpty()) {
+            firstLine = lineNumber;
+        }
         lines.add(line);
         bytes += bytesOf(line);
         textBytes += lineBytes + 1;

@@ -33,6 +33,7 @@ final class LinePutter {
     private long sent;
     private long acked;
     private long unknown;
+    private long skipped;
     private long failedLine;
     private WalrusClientException failure;
 
@@ -56,8 +57,16 @@ final class LinePutter {
     void putAll(LineSource source, RecordOptions options) throws IOException {
         String invalid = null;
         try {
-            LineBatch batch = new LineBatch(1);
+            LineBatch batch = new LineBatch();
             for (byte[] line = source.next(); line != null && !hasFailed(); line = source.next()) {
+                if (options.skips(line)) {
+                    skip();
+                    if (batch.size() > 0 && !source.hasMoreNow()) {
+                        put(batch);
+                        batch = new LineBatch();
+                    }
+                    continue;
+                }
                 TopicRecord record;
                 try {
                     record = options.record(line);
@@ -67,13 +76,13 @@ final class LinePutter {
                 }
                 if (!batch.hasRoomFor(record, batchMax)) {
                     put(batch);
-                    batch = new LineBatch(source.lineNumber());
+                    batch = new LineBatch();
                 }
-                batch.add(record, line.length);
+                batch.add(record, line.length, source.lineNumber());
                 // Lines that have been read already share a request; none waits for a further one.
                 if (batch.size() == batchMax || !source.hasMoreNow()) {
                     put(batch);
-                    batch = new LineBatch(source.lineNumber() + 1);
+                    batch = new LineBatch();
                 }
             }
             if (batch.size() > 0 && !hasFailed()) {
@@ -96,7 +105,17 @@ final class LinePutter {
     /** How many lines became entries. */
     synchronized String account() {
         String text = acked + " of " + sent + " lines acknowledged";
+        if (skipped > 0) {
+            text +=
+                    ", "
+                            + skipped
+                            + (skipped == 1 ? " blank line skipped" : " blank lines skipped");
+        }
         return unknown == 0 ? text : text + ", " + unknown + " may or may not have been stored";
+    }
+
+    private synchronized void skip() {
+        skipped++;
     }
 
     private void put(LineBatch batch) {

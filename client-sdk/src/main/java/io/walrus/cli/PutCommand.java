@@ -98,16 +98,18 @@ final class PutCommand implements Runnable {
         } else if (STANDARD_INPUT.equals(data)) {
             putAll(name, root.streams().in(), PutProgress.UNKNOWN_BYTES, "standard input");
         } else {
-            putOne(
-                    root,
-                    root.connect(spec.commandLine(), server),
-                    name,
-                    options.record(dataBytes()));
+            putOne(root, connect(name), name, options.record(dataBytes()));
         }
         if (options.hasEnvelope() && root.streams().errIsTerminal()) {
             root.note(
                     "note: --key stores the key inside the value, as a line of JSON. Use --record-key to store it beside the value, where Kafka clients see it.");
         }
+    }
+
+    private ServerConnection connect(String name) {
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        DelayWarning.check(root, name, options.notBeforeMillis());
+        return connection;
     }
 
     private boolean isArgument() {
@@ -180,7 +182,7 @@ final class PutCommand implements Runnable {
     }
 
     private void putAll(String name, InputStream in, long sizeBytes, String source) {
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect(name);
         if (input.isWhole()) {
             putWhole(connection, name, in, source);
         } else {

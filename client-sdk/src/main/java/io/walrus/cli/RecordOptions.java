@@ -40,7 +40,7 @@ final class RecordOptions {
             paramLabel = "SEP",
             converter = Separator.Converter.class,
             description =
-                    "Split each line into a record key and a value at the first SEP, such as ':' or '\\t'.")
+                    "Split each line into a record key and a value at the first SEP, such as ':' or '\\t'. Blank lines are skipped.")
     private @Nullable Separator keySeparator;
 
     @Option(
@@ -166,15 +166,24 @@ final class RecordOptions {
             key = Buffer.buffer(Arrays.copyOf(input, at));
             value = Arrays.copyOfRange(input, at + keySeparator.length(), input.length);
         }
-        Instant due = delay == null ? notBefore : Instant.now().plus(delay);
         return new TopicRecord(
                 key,
                 headers.isEmpty()
                         ? List.of()
                         : headers.stream().map(RecordOptions::header).toList(),
                 millis(timestamp),
-                millis(due),
+                notBeforeMillis(),
                 isNull && value.length == 0 ? null : Buffer.buffer(value));
+    }
+
+    /** The not-before time of an entry that is sent now, or {@link TopicRecord#NO_TIME}. */
+    long notBeforeMillis() {
+        return millis(delay == null ? notBefore : Instant.now().plus(delay));
+    }
+
+    /** Whether a line is blank where a key and a value are expected, so that it holds no entry. */
+    boolean skips(byte[] line) {
+        return keySeparator != null && EntryLine.isBlank(line) && keySeparator.indexIn(line) < 0;
     }
 
     private static TopicRecord.Header header(String typed) {

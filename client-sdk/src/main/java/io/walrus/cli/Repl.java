@@ -125,10 +125,10 @@ final class Repl {
                                                     .formatted(option)));
             return ExitCode.OK;
         } catch (CliFailure failure) {
-            root.note("walrus: " + failure.getMessage());
+            root.note(FailurePrinter.line("put", failure.getMessage()));
             return failure.exitCode();
         } catch (CommandLine.ParameterException | IllegalArgumentException illegal) {
-            root.note("walrus: " + illegal.getMessage());
+            root.note(FailurePrinter.line("put", String.valueOf(illegal.getMessage())));
             return ExitCode.USAGE;
         }
     }

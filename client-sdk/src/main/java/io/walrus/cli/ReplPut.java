@@ -111,7 +111,9 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
         TopicRecord record =
                 parsed.record.record(
                         parsed.record.isNull() ? new byte[0] : payload().getBytes(charset));
-        PutCommand.putOne(root, root.connection(), parsed.partition.select(command, topic), record);
+        String name = parsed.partition.select(command, topic);
+        DelayWarning.check(root, name, record.notBeforeMillis());
+        PutCommand.putOne(root, root.connection(), name, record);
     }
 
     private String payload() {

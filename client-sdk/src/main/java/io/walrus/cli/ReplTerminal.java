@@ -2,7 +2,7 @@ package io.walrus.cli;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
+import java.time.Instant;
 import java.util.Collection;
 import org.jline.reader.Candidate;
 import org.jline.reader.EndOfFileException;
@@ -80,7 +80,10 @@ final class ReplTerminal implements AutoCloseable {
         terminal.close();
     }
 
-    /** Keeps the history in memory only, after one warning, if its file cannot be used. */
+    /**
+     * Keeps the history in memory only, after one warning, if its file cannot be used. Entries may
+     * be confidential, so only its owner can read the file, and a line with a token is not kept.
+     */
     private static final class OptionalHistory extends DefaultHistory {
 
         private final CliStreams streams;
@@ -100,23 +103,24 @@ final class ReplTerminal implements AutoCloseable {
         }
 
         @Override
+        public void add(Instant time, String line) {
+            if (FailureWording.withoutTokens(line).equals(line)) {
+                super.add(time, line);
+            }
+        }
+
+        @Override
         public void save() {
             try {
                 if (!hasFailed) {
+                    PrivateFile.restrict(streams.historyFile());
                     super.save();
+                    // Trimming the history replaces its file.
+                    PrivateFile.restrict(streams.historyFile());
                 }
             } catch (IOException failure) {
                 giveUp(failure);
             }
-        }
-
-        private static String reason(Throwable failure) {
-            if (failure.getCause() != null) {
-                return reason(failure.getCause());
-            }
-            return failure instanceof AccessDeniedException
-                    ? "permission denied"
-                    : failure.getMessage();
         }
 
         private void giveUp(Exception failure) {
@@ -125,7 +129,7 @@ final class ReplTerminal implements AutoCloseable {
                 streams.err()
                         .printf(
                                 "walrus: warning: cannot use the history file %s (%s); this session's commands will not be saved%n",
-                                streams.historyFile(), reason(failure));
+                                streams.historyFile(), PrivateFile.reasonOf(failure));
             }
         }
     }

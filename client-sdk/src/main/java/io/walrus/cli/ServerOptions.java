@@ -1,17 +1,9 @@
 package io.walrus.cli;
 
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.PemKeyCertOptions;
-import io.vertx.core.net.PemTrustOptions;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.text.HostPort;
-import io.walrus.text.TextFile;
-import java.io.IOException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Which server, and how long to wait for it; may stand before or after the command's name. */
@@ -27,14 +19,15 @@ final class ServerOptions {
 
     private static final int KNOCK_MILLIS = 100;
 
+    @Mixin private final ConnectionOptions connection = new ConnectionOptions();
+
     @Option(
-            names = "--addr",
-            paramLabel = "HOST[:PORT]",
+            names = "--profile",
+            paramLabel = "NAME",
             description =
-                    "The server's address, or a comma-separated list from which the"
-                            + " first reachable server is used. Default: the environment variable"
-                            + " WALRUS_ADDR, or 127.0.0.1:8080.")
-    private String addresses;
+                    "Connect with this profile. Without it or --addr, a command uses WALRUS_ADDR,"
+                            + " WALRUS_PROFILE, the current profile, or 127.0.0.1:8080.")
+    private String profile;
 
     @Option(
             names = "--timeout",
@@ -43,63 +36,12 @@ final class ServerOptions {
             description = "Timeout for each request, such as 500ms. Default: 10s.")
     private Duration timeout;
 
-    @Option(
-            names = "--token-file",
-            paramLabel = "FILE",
-            description = "Authenticate with the token in this file.")
-    private Path tokenFile;
-
-    @Option(
-            names = "--tls",
-            description =
-                    "Use TLS, and trust the certificate authorities of the Java installation.")
-    private boolean tls;
-
-    @Option(
-            names = "--tls-ca",
-            paramLabel = "FILE",
-            description = "Use TLS, and trust the certificates in this PEM file.")
-    private Path tlsCa;
-
-    @Option(
-            names = "--tls-cert",
-            paramLabel = "FILE",
-            description = "The client certificate (PEM), for servers that require one.")
-    private Path tlsCert;
-
-    @Option(
-            names = "--tls-key",
-            paramLabel = "FILE",
-            description = "The private key (PEM) for --tls-cert.")
-    private Path tlsKey;
-
-    /**
-     * Like {@link #clientOptions(ServerOptions)}, with the value of {@code WALRUS_ADDR} for the
-     * case that neither has {@code --addr}.
-     */
-    WalrusClientOptions clientOptions(ServerOptions others, String defaultAddress) {
-        if (addresses != null || others.addresses != null || defaultAddress.isEmpty()) {
-            return clientOptions(others);
-        }
-        try {
-            return clientOptionsAt(defaultAddress, others);
-        } catch (IllegalArgumentException invalid) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "environment variable WALRUS_ADDR: " + invalid.getMessage());
-        }
+    ConnectionSettings given() {
+        return connection.given().withFlag(ConnectionSetting.PROFILE, profile);
     }
 
-    /** Whether {@code --addr} was given. */
-    boolean hasAddresses() {
-        return addresses != null;
-    }
-
-    /** These, and where they are silent, the others. */
-    WalrusClientOptions clientOptions(ServerOptions others) {
-        return clientOptionsAt(addresses != null ? addresses : others.addresses, others);
-    }
-
-    private WalrusClientOptions clientOptionsAt(@Nullable String where, ServerOptions others) {
+    /** The options of a client, with the timeout of these flags or else of the others. */
+    WalrusClientOptions clientOptions(ConnectionSettings settings, ServerOptions others) {
         Duration wait =
                 timeout != null
                         ? timeout
@@ -107,19 +49,11 @@ final class ServerOptions {
 
         int waitMillis = (int) Math.max(1, Math.min(Integer.MAX_VALUE, wait.toMillis()));
         WalrusClientOptions options =
-                new WalrusClientOptions()
+                settings.clientOptions()
                         .setConnectRoundsMax(1)
                         .setStoredOnce(false)
                         .setConnectTimeoutMillis(Math.min(CONNECT_MILLIS_MAX, waitMillis))
                         .setRequestTimeoutMillis(waitMillis);
-        Path secret = tokenFile != null ? tokenFile : others.tokenFile;
-        if (secret != null) {
-            options.setToken(token(secret));
-        }
-        options.setNetClientOptions(net(others));
-        if (where != null) {
-            options.setAddresses(where);
-        }
         return isThisMachine(options) ? waitingForAStart(options) : options;
     }
 
@@ -133,56 +67,5 @@ final class ServerOptions {
         return options.setConnectRoundsMax(NODE_STARTS_MILLIS / KNOCK_MILLIS)
                 .setReconnectPauseMillisMin(KNOCK_MILLIS)
                 .setReconnectPauseMillisMax(KNOCK_MILLIS);
-    }
-
-    private NetClientOptions net(ServerOptions others) {
-        Path authority = tlsCa != null ? tlsCa : others.tlsCa;
-        Path certificate = tlsCert != null ? tlsCert : others.tlsCert;
-        Path key = tlsKey != null ? tlsKey : others.tlsKey;
-        var net = new NetClientOptions();
-        if (!tls && !others.tls && authority == null && certificate == null && key == null) {
-            return net;
-        }
-        net.setSsl(true).setHostnameVerificationAlgorithm("HTTPS");
-        if (authority != null) {
-            net.setTrustOptions(new PemTrustOptions().addCertValue(pem("--tls-ca", authority)));
-        }
-        if ((certificate == null) != (key == null)) {
-            throw new CliFailure(ExitCode.USAGE, "--tls-cert and --tls-key must be used together");
-        }
-        if (certificate != null) {
-            net.setKeyCertOptions(
-                    new PemKeyCertOptions()
-                            .setCertValue(pem("--tls-cert", certificate))
-                            .setKeyValue(pem("--tls-key", key)));
-        }
-        return net;
-    }
-
-    private static Buffer pem(String flag, Path file) {
-        try {
-            return Buffer.buffer(TextFile.readBytes(file));
-        } catch (IOException unreadable) {
-            throw new CliFailure(ExitCode.USAGE, flag + ": cannot read " + file);
-        }
-    }
-
-    /** In a file, since other users of a machine can see what a command line says. */
-    private static String token(Path file) {
-        String token;
-        try {
-            token = TextFile.read(file).strip();
-        } catch (NoSuchFileException missing) {
-            throw new CliFailure(ExitCode.USAGE, "--token-file " + file + ": no such file");
-        } catch (IOException unreadable) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
-                    "--token-file " + file + " cannot be read: " + unreadable.getMessage());
-        }
-        if (token.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "--token-file " + file + " is empty; it must contain a token");
-        }
-        return token;
     }
 }

@@ -79,6 +79,9 @@ final class TopicExportCommand implements Runnable {
     @Override
     public void run() {
         String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+        if (!file.equals(STANDARD_OUTPUT)) {
+            file = group.root().file(spec.commandLine(), file).toString();
+        }
         PlaceParser start =
                 from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
         ServerConnection connection = group.root().connect(spec.commandLine(), server);

@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.Json;
 import io.walrus.cli.ImportProgress.Position;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
@@ -8,9 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -22,6 +27,7 @@ final class TopicImport {
 
     private static final int BATCH_ENTRIES = 1_000;
     private static final int BATCH_BYTES = 256 << 10;
+    private static final int WARNINGS_MAX = 20;
 
     /** One for each partition. */
     private final List<NumberedAppends> appends;
@@ -30,6 +36,9 @@ final class TopicImport {
     private final FrameLimit limit;
     private final String source;
     private final Path file;
+    private final DelayWarning delays;
+    private final Consumer<String> notes;
+    private final Set<String> ignoredFields = new HashSet<>();
     private final CRC32C checksum = new CRC32C();
     private final Map<Integer, List<TopicRecord>> batch = new TreeMap<>();
     private int batchEntries;
@@ -53,7 +62,9 @@ final class TopicImport {
             FrameLimit limit,
             String topic,
             String source,
-            Path file)
+            Path file,
+            DelayWarning delays,
+            Consumer<String> notes)
             throws IOException {
         this.appends = appends;
         this.routing = new ImportRouting(appends.size(), repartitions);
@@ -61,6 +72,8 @@ final class TopicImport {
         this.limit = limit;
         this.source = source;
         this.file = file;
+        this.delays = delays;
+        this.notes = notes;
         if (file == null || !Files.exists(file)) {
             progress = ImportProgress.start(topic, first.topicId(), routing, first.openSegment());
         } else {
@@ -130,8 +143,10 @@ final class TopicImport {
         if (!EntryLine.isBlank(line)) {
 
             try {
-                EntryLine entry = EntryLineParser.parse(line);
+                EntryLine entry =
+                        EntryLineParser.parse(line, (field, why) -> warn(before + 1, field, why));
                 TopicRecord record = entry.record();
+                delays.check(record.notBeforeMillis());
                 limit.check(progress.topic(), record);
                 // A plain entry gains a byte of flags if its batch also has records.
                 int bytes =
@@ -158,6 +173,18 @@ final class TopicImport {
             }
         }
         count(line);
+    }
+
+    /** Reports a field that is not imported, on the first line that has it. */
+    private void warn(long line, String field, Supplier<String> reason) {
+        if (ignoredFields.size() > WARNINGS_MAX || !ignoredFields.add(field)) {
+            return;
+        }
+        notes.accept(
+                ignoredFields.size() > WARNINGS_MAX
+                        ? "warning: more fields are ignored, and are not listed"
+                        : "warning: %s, line %d: ignoring the field %s, because %s"
+                                .formatted(source, line, Json.encode(field), reason.get()));
     }
 
     /** A batch that is sent again is split as before, even if the topic has gained partitions. */

@@ -81,6 +81,9 @@ final class TopicImportCommand implements Runnable {
     public void run() {
         String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         boolean isStandardInput = file.equals(STANDARD_INPUT);
+        if (!isStandardInput) {
+            file = group.root().file(spec.commandLine(), file).toString();
+        }
         String source = isStandardInput ? "standard input" : file;
         boolean isKept = !isStandardInput && Files.isRegularFile(Path.of(file));
         Path kept = progress == null && isKept ? defaultProgress(name) : progress;
@@ -89,10 +92,10 @@ final class TopicImportCommand implements Runnable {
                                 ? ImportInput.ofStandardInput(group.root().streams().in(), encoding)
                                 : ImportInput.ofFile(Path.of(file), encoding);
                 ServerConnection connection = connect(name)) {
-
+            TopicPartitions partitions = TopicPartitions.of(connection, name);
             TopicImport run =
                     new TopicImport(
-                            TopicPartitions.of(connection, name).names().stream()
+                            partitions.names().stream()
                                     .map(
                                             partition ->
                                                     new NumberedAppends(
@@ -103,7 +106,9 @@ final class TopicImportCommand implements Runnable {
                             connection.frameLimit(),
                             name,
                             source,
-                            kept);
+                            kept,
+                            new DelayWarning(name, partitions.state(), group.root()::note),
+                            group.root()::note);
             var atSignal = new ShutdownHook(() -> group.root().note(run.account()), 0);
             try {
                 run.readAll(LineSource.ofEntries(in));

@@ -4,6 +4,8 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
+import io.walrus.text.PathText;
+import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +37,11 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     private final EntryWriter writer;
     private ServerConnection connection;
 
+    /** The flags with which the connection was opened, and the settings that they resolved to. */
+    private ConnectionSettings openedFlags = ConnectionSettings.NONE;
+
+    private ConnectionSettings opened = ConnectionSettings.NONE;
+
     @Mixin private ServerOptions server;
     @Spec private CommandSpec spec;
 
@@ -46,6 +53,13 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     @Override
     public Integer call() {
         connect(spec.commandLine(), server);
+        if (streams.inIsTerminal() && opened.has(ConnectionSetting.PROFILE)) {
+            note(
+                    "Using profile %s (%s)."
+                            .formatted(
+                                    opened.text(ConnectionSetting.PROFILE),
+                                    opened.text(ConnectionSetting.ADDR)));
+        }
         return new Repl(this, streams).run();
     }
 
@@ -60,8 +74,16 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
     /** The connection of this run; opened by the first command that asks. */
     ServerConnection connect(CommandLine command, ServerOptions options) {
+        ConnectionSettings settings = settings(command, options);
         if (connection == null) {
-            connection = new ServerConnection(clientOptions(command, options));
+            connection = new ServerConnection(options.clientOptions(settings, server));
+            openedFlags = options.given().over(flags());
+            opened = settings;
+        } else if (!settings.hasSameValues(opened)) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "the prompt stays connected to %s; to use other connection options, run the command outside the prompt"
+                            .formatted(String.join(",", opened.addresses())));
         }
         return connection;
     }
@@ -71,24 +93,56 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
      * to chance.
      */
     ServerConnection connectToOneNode(CommandLine command, ServerOptions options) {
-        if (!options.hasAddresses()
-                && !server.hasAddresses()
-                && streams.defaultAddress().contains(",")) {
+        ConnectionSettings settings = settings(command, options);
+        if (!options.given().over(flags()).has(ConnectionSetting.ADDR)
+                && settings.addresses().size() > 1) {
             throw new CommandLine.ParameterException(
                     command,
-                    "this command applies to one node, but WALRUS_ADDR is %s; select the node with --addr"
-                            .formatted(streams.defaultAddress()));
+                    "this command applies to one node, but %s is %s; select the node with %s--addr"
+                            .formatted(
+                                    settings.source(ConnectionSetting.ADDR),
+                                    settings.text(ConnectionSetting.ADDR),
+                                    settings.get(ConnectionSetting.PROFILE)
+                                            .map(name -> "--profile " + name + " ")
+                                            .orElse("")));
         }
         return connect(command, options);
     }
 
     /** The options of a client for the server that was named, here or before the command. */
     WalrusClientOptions clientOptions(CommandLine command, ServerOptions options) {
+        return options.clientOptions(settings(command, options), server);
+    }
+
+    /** The connection flags before the command's name. */
+    ConnectionSettings flags() {
+        return server.given();
+    }
+
+    /** A prompt keeps its settings, even if the current profile changes in the meantime. */
+    private ConnectionSettings settings(CommandLine command, ServerOptions options) {
+        ConnectionSettings given = options.given().over(flags());
         try {
-            return options.clientOptions(server, streams.defaultAddress());
-        } catch (IllegalArgumentException wrongAddress) {
-            throw new CommandLine.ParameterException(
-                    command, "--addr: " + wrongAddress.getMessage());
+            given.addresses();
+        } catch (CliFailure wrongAddress) {
+            throw new CommandLine.ParameterException(command, wrongAddress.getMessage());
+        }
+        if (connection != null && given.hasSameValues(openedFlags)) {
+            return opened;
+        }
+        return ConnectionSettings.resolve(given, streams);
+    }
+
+    /** A file's name as it was typed, or the usage error it is. */
+    Path file(CommandLine command, String text) {
+        try {
+            Path file = PathText.parse(text, streams.environment());
+            if (text.endsWith("/")) {
+                throw new IllegalArgumentException("expected a file, got the directory " + text);
+            }
+            return file;
+        } catch (IllegalArgumentException refused) {
+            throw new CommandLine.ParameterException(command, "FILE: " + refused.getMessage());
         }
     }
 

@@ -1,8 +1,11 @@
 package io.walrus.cli;
 
+import io.walrus.text.PathText;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
@@ -26,7 +29,7 @@ public final class WalrusCommandLine {
      */
     public static CommandLine create(CliStreams streams, Object... moreSubcommands) {
         WalrusCommand root = new WalrusCommand(streams);
-        CommandLine commandLine = plain(root, streams);
+        CommandLine commandLine = plain(root, streams).addSubcommand(new ProfileCommand());
         for (Object subcommand : moreSubcommands) {
             commandLine.addSubcommand(subcommand);
         }
@@ -59,6 +62,8 @@ public final class WalrusCommandLine {
         FastPathRequest request =
                 FastPathRequest.of(arguments, streams.argumentCharset(), streams.defaultAddress());
         return request == null
+                        || !ConnectionSettings.isAddressEnough(
+                                streams, Arrays.asList(arguments).contains("--addr"))
                 ? OptionalInt.empty()
                 : new FastPathCall(request, new EntryWriter(streams), System::nanoTime).run();
     }
@@ -91,10 +96,14 @@ public final class WalrusCommandLine {
     }
 
     /**
-     * Behind nothing but an address, if at all; null: the arguments have to be looked at closer.
+     * Behind nothing but an address or a profile, if at all; null: the arguments have to be looked
+     * at closer.
      */
     private static Object commandNamedFirst(String[] arguments) {
-        int at = arguments.length > 2 && arguments[0].equals("--addr") ? 2 : 0;
+        int at =
+                arguments.length > 2 && List.of("--addr", "--profile").contains(arguments[0])
+                        ? 2
+                        : 0;
         return switch (arguments.length > at ? arguments[at] : "") {
             case "register" -> new RegisterCommand();
             case "put" -> new PutCommand();
@@ -179,6 +188,7 @@ public final class WalrusCommandLine {
     private static void configure(CommandLine commandLine, CliStreams streams) {
         FailurePrinter failures = new FailurePrinter();
         commandLine
+                .registerConverter(Path.class, text -> path(text, streams))
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 // An entry may begin with @.
                 .setExpandAtFiles(false)
@@ -195,5 +205,13 @@ public final class WalrusCommandLine {
                                         : CommandLine.Help.Ansi.OFF))
                 .setParameterExceptionHandler(failures)
                 .setExecutionExceptionHandler(failures);
+    }
+
+    private static Path path(String text, CliStreams streams) {
+        try {
+            return PathText.parse(text, streams.environment());
+        } catch (IllegalArgumentException refused) {
+            throw new CommandLine.TypeConversionException(refused.getMessage());
+        }
     }
 }

@@ -76,7 +76,7 @@ final class OptionsFormat<O> {
                             "token",
                             WalrusClientOptions::getToken,
                             WalrusClientOptions::setToken,
-                            OptionsFormat::text)
+                            value -> secret(String.class, "a string", value))
                     .with(
                             "storedOnce",
                             WalrusClientOptions::isStoredOnce,
@@ -420,7 +420,15 @@ final class OptionsFormat<O> {
     }
 
     private static NetClientOptions net(Object value) {
-        return new NetClientOptions(as(JsonObject.class, "an object", value));
+        return new NetClientOptions(secret(JsonObject.class, "an object", value));
+    }
+
+    /** Like {@link #as}, for a value that a message must not quote. */
+    private static <V> V secret(Class<V> type, String form, Object value) {
+        if (!type.isInstance(value)) {
+            throw expected(form, "a value of another type");
+        }
+        return type.cast(value);
     }
 
     private static <V> V as(Class<V> type, String form, @Nullable Object value) {

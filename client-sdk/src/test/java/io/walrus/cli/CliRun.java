@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToIntFunction;
 
 /** One run of the command line in this process: what went in, what came out. */
@@ -24,6 +25,7 @@ final class CliRun {
     private boolean isTerminal;
     private boolean isColoured;
     private Path historyFile = Path.of("never-written");
+    private Map<String, String> environment = Map.of();
     private int exitCode;
 
     static CliRun of(String... arguments) {
@@ -52,6 +54,22 @@ final class CliRun {
         return this;
     }
 
+    CliRun environment(Map<String, String> variables) {
+        environment = variables;
+        return this;
+    }
+
+    /** Tries the fast path first, as the main class does. */
+    CliRun runAsMain(String... arguments) {
+        return run(
+                streams ->
+                        WalrusCommandLine.runPlain(streams, arguments)
+                                .orElseGet(
+                                        () ->
+                                                WalrusCommandLine.run(
+                                                        streams, arguments, subcommands::toArray)));
+    }
+
     CliRun coloured() {
         isColoured = true;
         return this;
@@ -78,15 +96,16 @@ final class CliRun {
             exitCode =
                     commandLine.applyAsInt(
                             new CliStreams(
-                                    in,
-                                    out,
-                                    err,
-                                    isTerminal,
-                                    false,
-                                    false,
-                                    isColoured,
-                                    StandardCharsets.UTF_8,
-                                    historyFile));
+                                            in,
+                                            out,
+                                            err,
+                                            isTerminal,
+                                            false,
+                                            false,
+                                            isColoured,
+                                            StandardCharsets.UTF_8,
+                                            historyFile)
+                                    .withEnvironment(environment));
         }
         return this;
     }

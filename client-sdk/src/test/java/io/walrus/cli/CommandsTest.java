@@ -280,7 +280,7 @@ class CommandsTest {
         assertThat(run.exitCode()).isEqualTo(3);
         assertThat(run.err())
                 .contains(
-                        "2 of 3 lines acknowledged, 1 may or may not have been stored; line 3: PUT t (1 bytes)");
+                        "2 of 3 lines acknowledged, 1 may or may not have been stored; line 3: topic t: ");
     }
 
     @Test

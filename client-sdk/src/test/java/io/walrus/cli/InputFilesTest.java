@@ -176,7 +176,7 @@ class InputFilesTest extends CliAtServer {
                 .addMixin("server", options)
                 .parseArgs("--token-file", file.toString());
 
-        WalrusClientOptions client = options.clientOptions(new ServerOptions());
+        WalrusClientOptions client = options.given().clientOptions();
 
         assertThat(client.getToken()).isEqualTo("wt-secret");
     }

@@ -60,6 +60,8 @@ class RecordInputTest {
                 "'key_base64':'%','text':'' | \"key_base64\" must be in Base64",
                 "'text':null | for a null value, write",
                 "'null_value':true,'text':'' | found both",
+                "'not_before':4000000000,'not_before':1000000000,'text':'' | found two",
+                "'headers':[{'name':'a'}],'headers':[],'text':'' | found two",
                 "'null_value':'yes' | true or false",
                 "'partition':-1,'text':'' | from 0 to 9999, found -1",
                 "'timestamp':'2026-03-01 12:30','text':'' | with its zone",
@@ -106,6 +108,19 @@ class RecordInputTest {
                 .isEqualTo(
                         TopicRecord.of("k", "v")
                                 .withHeader("a", "b")
+                                .withTimestamp(Instant.parse("2026-03-01T12:30:00Z")));
+    }
+
+    @Test
+    void timesAreKeptWithoutAFormatMarker() {
+        Instant due = Instant.parse("2099-01-01T00:00:00Z");
+
+        EntryLine line = parse("{'text':'v','not_before':'" + due + "','timestamp':1772368200000}");
+
+        assertThat(line.record())
+                .isEqualTo(
+                        TopicRecord.of(null, "v")
+                                .withNotBefore(due)
                                 .withTimestamp(Instant.parse("2026-03-01T12:30:00Z")));
     }
 

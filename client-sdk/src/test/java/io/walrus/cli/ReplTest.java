@@ -12,9 +12,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -139,6 +142,31 @@ class ReplTest {
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).as(run.err()).isEqualTo("back\\slash !x\n");
         assertThat(Files.readString(history)).contains("register t").contains("get t");
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void historyIsPrivateAndHasNoToken() throws IOException {
+        Path history = Files.createFile(directory.resolve("history"));
+        Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-r--r--"));
+
+        new CliRun()
+                .atTerminal(history)
+                .input("auth wt-" + "x".repeat(43) + "\nregister t\n")
+                .run("--addr", server.address());
+
+        assertThat(Files.readString(history)).contains("register t").doesNotContain("wt-");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(history)))
+                .isEqualTo("rw-------");
+    }
+
+    @Test
+    void commandForAnotherServerIsNotSentToTheServerOfThePrompt() {
+        CliRun run = piped("register t --addr 127.0.0.1:1\n");
+
+        assertThat(run.err()).contains("the prompt stays connected to " + server.address());
+        assertThat(server.received()).isEmpty();
+        assertThat(piped("register t --addr " + server.address() + "\n").exitCode()).isZero();
     }
 
     @ParameterizedTest

@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -125,6 +126,8 @@ class TopicImportTest extends CliAtServer {
                 "two eggs | found \"two eggs\"",
                 "[] | expected a JSON object",
                 "{} | found neither",
+                "{\"text\":\"a\",\"not_before\":\"soon\"} | \"not_before\" must be a time",
+                "{\"key\":\"a\",\"key\":\"b\",\"text\":\"a\"} | one field \"key\", found two",
                 "{\"Text\":\"a\"} | found only \"Text\"",
                 "{\"text\":12} | \"text\" must be a string in double quotes, found 12",
                 "{\"key\":[],\"text\":\"a\"} | \"key\" must be a string in double quotes, found an array",
@@ -164,8 +167,44 @@ class TopicImportTest extends CliAtServer {
         String line = "{\"segment\":@,\"offset\":@,\"time\":@,\"other\":@,\"text\":\"0\"}\n";
         Files.writeString(file, line.replace("@", value));
 
-        assertThat(importFile().err()).isEqualTo("Imported 1 entry.\n");
+        assertThat(importFile().errLines())
+                .endsWith("Imported 1 entry.")
+                .hasSize(value.equals("null") ? 1 : 2);
         assertStored(1);
+    }
+
+    @Test
+    void eachIgnoredFieldIsReportedOnce() throws IOException {
+        Files.writeString(
+                file, lines(0, 1) + lines(1, 3).replace("{", "{\"notBefore\":1,\"partition\":7,"));
+
+        assertThat(importFile().errLines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("line 2: ", "did you mean 'not_before'?"),
+                        line -> assertThat(line).contains("\"partition\"", "\"walrus_format\":2"),
+                        line -> assertThat(line).isEqualTo("Imported 3 entries."));
+        assertStored(3);
+    }
+
+    @Test
+    void pathIsExpandedOrRefused() throws IOException {
+        Files.writeString(file, lines(0, 1));
+        var home = Map.of("HOME", dir.toString());
+
+        new CliRun()
+                .environment(home)
+                .run(
+                        "topic",
+                        "import",
+                        "t",
+                        "~/t.jsonl",
+                        "--progress=~/p",
+                        "--addr",
+                        server.address());
+
+        assertStored(1);
+        assertThat(run("topic", "export", "t", dir + "/new/").err()).contains("expected a file");
+        assertThat(run("backup", "s3://bucket/backup").err()).contains("URLs are not supported");
     }
 
     @Test

@@ -143,4 +143,11 @@ class WalrusClientOptionsTest {
         assertThat(gate.tryEnter(60)).isFalse();
         assertThat(gate.tryEnter(40)).isTrue();
     }
+
+    @Test
+    void tokenOfAnotherTypeIsNotQuoted() {
+        assertThatThrownBy(() -> new WalrusClientOptions(new JsonObject().put("token", 987654321)))
+                .hasMessageContaining("token: expected a string")
+                .hasMessageNotContaining("987654321");
+    }
 }

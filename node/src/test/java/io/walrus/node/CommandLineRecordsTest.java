@@ -85,6 +85,36 @@ class CommandLineRecordsTest {
     }
 
     @Test
+    void blankLinesAreSkippedWhereAKeyIsExpected() {
+        await(WALRUS.client().register("blanks"));
+
+        CliResult run = run("put blanks - --key-separator : --batch 10", "\na:1\r\n \r\nb:2\n\n");
+
+        assertThat(run.succeeded().err())
+                .contains("2 of 2 lines acknowledged, 3 blank lines skipped");
+        assertThat(records("blanks"))
+                .containsExactly(TopicRecord.of("a", "1"), TopicRecord.of("b", "2"));
+    }
+
+    @Test
+    void delayBeyondTheRetentionGetsAWarning() {
+        run("topic create brief --keep-age 1h").succeeded();
+        String line = "{\"text\":\"x\",\"not_before\":\"2099-01-01T00:00:00Z\"}\n";
+
+        for (CliResult late :
+                List.of(
+                        run("put brief --delay 2h x"),
+                        run("put brief@0 - --not-before 2099-01-01", "x\ny\n"),
+                        run("", "put brief --delay 2h x\n"),
+                        run("topic import brief -", line + line))) {
+            assertThat(late.succeeded().err()).containsOnlyOnce("may be removed before");
+        }
+        assertThat(run("put brief --delay 10m x").err()).isEqualTo("OK\n");
+        run("topic retention brief --keep-age 1h --keep-unread").succeeded();
+        assertThat(run("put brief --delay 2h x").err()).isEqualTo("OK\n");
+    }
+
+    @Test
     void promptTakesOptionsBeforeTheData() {
         run(
                         "",

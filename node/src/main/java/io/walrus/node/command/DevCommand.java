@@ -3,6 +3,7 @@ package io.walrus.node.command;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.cli.CliStreams;
+import io.walrus.cli.ConnectionSetting;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -209,8 +211,15 @@ final class DevCommand implements Callable<Integer> {
     }
 
     private int prompt(LocalCluster cluster) {
+        // A token or TLS settings in the environment are meant for another cluster.
+        var variables = new HashMap<>(streams.environment());
+        for (ConnectionSetting setting : ConnectionSetting.values()) {
+            variables.remove(setting.variable());
+        }
         return WalrusCommandLine.run(
-                streams, new String[] {"--addr", cluster.addresses()}, () -> new Object[0]);
+                streams.withEnvironment(variables),
+                new String[] {"--addr", cluster.addresses()},
+                () -> new Object[0]);
     }
 
     /** The main thread waits here until the process ends by a signal. */
