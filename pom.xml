@@ -423,6 +423,10 @@
             <forkCount>${surefire.forks}</forkCount>
             <runOrder>${surefire.order}</runOrder>
             <trimStackTrace>false</trimStackTrace>
+            <environmentVariables>
+              <!-- The commands that tests start must not use the profiles of the person who builds. -->
+              <XDG_CONFIG_HOME>${project.build.directory}/config</XDG_CONFIG_HOME>
+            </environmentVariables>
             <systemPropertyVariables>
               <walrus.root>${maven.multiModuleProjectDirectory}</walrus.root>
               <java.awt.headless>true</java.awt.headless>

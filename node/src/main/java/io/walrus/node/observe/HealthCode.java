@@ -36,7 +36,7 @@ public enum HealthCode {
             "Bring back the nodes that held them, or give them up with 'walrus cluster accept-loss'"),
     SEGMENTS_GIVEN_UP(
             Severity.OUTAGE,
-            "GET and READ stop at segments that were given up with their node, in {N partition}",
+            "Reads stop at segments that were given up with their node, in {N partition}",
             "Move them past those segments with 'walrus cluster accept-loss'"),
     SEGMENTS_UNAVAILABLE(
             Severity.OUTAGE,
