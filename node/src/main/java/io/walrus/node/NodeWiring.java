@@ -27,6 +27,7 @@ import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.storage.LeasedWrites;
+import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
@@ -484,7 +485,12 @@ final class NodeWiring {
                         memory,
                         leasedWrites,
                         tokens::rules,
-                        clientConnections);
+                        clientConnections,
+                        metadata::status,
+                        new LogDirectory(
+                                options.directory().toAbsolutePath().toString(),
+                                metadata.holder(),
+                                store));
         return kafka.open(node, tls, this::listen);
     }
 

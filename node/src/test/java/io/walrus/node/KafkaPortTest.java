@@ -27,7 +27,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -202,6 +204,8 @@ class KafkaPortTest {
                         })) {
             try (Admin keeper = Admin.create(config(node, pem.crt("node"), KEEPER.token()))) {
                 keeper.createTopics(List.of(topic("orders"), topic("salaries"))).all().get();
+                assertThat(keeper.electLeaders(ElectionType.PREFERRED, null).partitions().get())
+                        .isEmpty();
             }
             assertShopHasOnlyItsRights(config(node, pem.crt("node"), SHOP.token()));
             try (Admin stranger = Admin.create(config(node, pem.crt("node"), "guess"))) {
@@ -225,6 +229,13 @@ class KafkaPortTest {
             assertThat(shop.listTopics().names().get()).containsExactly("orders");
             assertThat(producer.send(new ProducerRecord<>("orders", "eggs")).get().offset())
                     .isZero();
+            assertThat(shop.describeLogDirs(List.of(1)).allDescriptions().get().values())
+                    .flatMap(Map::values)
+                    .flatMap(directory -> directory.replicaInfos().keySet())
+                    .containsExactly(new TopicPartition("orders", 0));
+            assertThat(shop.describeMetadataQuorum().quorumInfo().get().leaderId()).isEqualTo(1);
+            assertThatThrownBy(() -> shop.electLeaders(ElectionType.PREFERRED, null).all().get())
+                    .hasCauseInstanceOf(ClusterAuthorizationException.class);
             for (String forbidden : List.of("salaries", "orders-new")) {
                 assertThatThrownBy(() -> producer.send(new ProducerRecord<>(forbidden, "x")).get())
                         .hasCauseInstanceOf(TopicAuthorizationException.class);

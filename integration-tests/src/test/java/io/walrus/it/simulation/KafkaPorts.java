@@ -10,6 +10,7 @@ import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.protocol.ProtocolOptions;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory.Use;
@@ -62,7 +63,12 @@ final class KafkaPorts {
                         node.memory,
                         node.gate(),
                         AccessRules::open,
-                        new ConnectionCounts()),
+                        new ConnectionCounts(),
+                        () -> {
+                            throw new UnsupportedOperationException(
+                                    "the simulation has no Raft group");
+                        },
+                        new LogDirectory("log", member.holder, node.store())),
                 OPTIONS,
                 address,
                 node.process().newThread(),

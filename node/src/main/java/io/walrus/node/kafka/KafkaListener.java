@@ -96,6 +96,8 @@ public final class KafkaListener implements KafkaFrontEnd {
                         node.scheduler(),
                         node.memory(),
                         node.gate(),
+                        node.raft(),
+                        node.directory(),
                         options,
                         topics,
                         new Brokers(node.self().nodeId(), advertised, node.liveNodes()),

@@ -6,9 +6,11 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.routing.DataPlane;
+import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
@@ -35,7 +37,9 @@ public interface KafkaFrontEnd {
             NodeMemory memory,
             WriteGate gate,
             Supplier<AccessRules> access,
-            ConnectionCounts connections) {}
+            ConnectionCounts connections,
+            Supplier<RaftStatus> raft,
+            LogDirectory directory) {}
 
     /** Loads the classes of Kafka's messages, which blocks. It can run while the node starts. */
     void prepare();

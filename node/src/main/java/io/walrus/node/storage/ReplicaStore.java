@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * The segments that other nodes lead, as replicas on this one: stored as their leader sends them,
@@ -170,9 +171,18 @@ public final class ReplicaStore {
 
     /** How many entries of the segment are here, whether or not readers may see them. */
     public long count(StoredSegment segment) {
+        return measure(segment, wal::endOffset);
+    }
+
+    /** The disk space that those entries use. */
+    long usedBytes(StoredSegment segment) {
+        return measure(segment, wal::usedBytes);
+    }
+
+    private long measure(StoredSegment segment, ToLongFunction<String> ofStream) {
         String stream = streamOf(segment);
         try {
-            return wal.exists(stream) ? wal.endOffset(stream) : 0;
+            return wal.exists(stream) ? ofStream.applyAsLong(stream) : 0;
         } catch (WalException refused) {
             if (refused.kind() == WalException.Kind.NO_TOPIC) {
                 return 0;

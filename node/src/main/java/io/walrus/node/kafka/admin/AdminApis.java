@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The rows of Metadata and of the administrative APIs. */
 public final class AdminApis {
@@ -16,9 +19,15 @@ public final class AdminApis {
     private final MetadataApi metadata;
     private final TopicApis topics;
     private final ConfigApis configs;
+    private final LogDirsApi logDirs;
+    private final QuorumApi quorum;
+    private final ElectionApi elections;
 
     public AdminApis(KafkaServices services) {
         var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
+        this.logDirs = new LogDirsApi(services);
+        this.quorum = new QuorumApi(services);
+        this.elections = new ElectionApi(services);
         this.metadata = new MetadataApi(services);
         this.topics = new TopicApis(services, topicConfigs);
         this.configs = new ConfigApis(services, topicConfigs);
@@ -35,9 +44,25 @@ public final class AdminApis {
                 KafkaApi.query(ApiKeys.DESCRIBE_CONFIGS, 1, 4, configs::describe),
                 KafkaApi.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, configs::alterIncrementally),
                 KafkaApi.of(ApiKeys.ALTER_CONFIGS, 0, 2, configs::replace),
+                KafkaApi.query(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4, logDirs::describe),
+                KafkaApi.query(ApiKeys.DESCRIBE_QUORUM, 0, 1, quorum::describe),
+                KafkaApi.query(ApiKeys.ELECT_LEADERS, 0, 2, elections::elect),
+                KafkaApi.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, AdminApis::noReassignments),
+                KafkaApi.of(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, AdminApis::noQuotas),
                 new KafkaApi(ApiKeys.DESCRIBE_ACLS, 1, 3, AdminApis::refuseAcls),
                 new KafkaApi(ApiKeys.CREATE_ACLS, 1, 3, AdminApis::refuseAcls),
                 new KafkaApi(ApiKeys.DELETE_ACLS, 1, 3, AdminApis::refuseAcls));
+    }
+
+    /** The replicas of a partition change at a rollover, which is a single step. */
+    private static CompletionStage<ApiMessage> noReassignments(KafkaRequest request) {
+        return CompletableFuture.completedStage(
+                new ListPartitionReassignmentsResponseData().setErrorMessage(null));
+    }
+
+    private static CompletionStage<ApiMessage> noQuotas(KafkaRequest request) {
+        return CompletableFuture.completedStage(
+                new DescribeClientQuotasResponseData().setErrorMessage(null));
     }
 
     /** Tools expect this error from a broker without an authorizer, and continue without ACLs. */

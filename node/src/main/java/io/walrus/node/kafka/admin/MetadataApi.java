@@ -91,7 +91,8 @@ final class MetadataApi {
                             new DescribeClusterBroker()
                                     .setBrokerId(broker.id())
                                     .setHost(broker.host())
-                                    .setPort(broker.port()));
+                                    .setPort(broker.port())
+                                    .setRack(broker.rack()));
         }
         return reply.setClusterId(view.clusterId()).setControllerId(services.nodeId());
     }
@@ -181,7 +182,8 @@ final class MetadataApi {
                             new MetadataResponseBroker()
                                     .setNodeId(broker.id())
                                     .setHost(broker.host())
-                                    .setPort(broker.port()));
+                                    .setPort(broker.port())
+                                    .setRack(broker.rack()));
         }
         if (((MetadataRequest) request.body()).isAllTopics()) {
             KafkaTopics.all(view).stream()
@@ -314,7 +316,12 @@ final class MetadataApi {
                         AclOperation.DESCRIBE_CONFIGS,
                         AclOperation.IDEMPOTENT_WRITE);
         if (rights.mayAdministerAll()) {
-            allowed.add(AclOperation.CREATE);
+            Collections.addAll(
+                    allowed,
+                    AclOperation.CREATE,
+                    AclOperation.ALTER,
+                    AclOperation.ALTER_CONFIGS,
+                    AclOperation.CLUSTER_ACTION);
         }
         return bitsOf(allowed);
     }

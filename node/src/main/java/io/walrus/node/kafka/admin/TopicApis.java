@@ -2,6 +2,7 @@ package io.walrus.node.kafka.admin;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -20,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
-import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.InvalidTopicException;
@@ -57,7 +57,6 @@ import org.apache.kafka.common.requests.DeleteRecordsRequest;
 final class TopicApis {
 
     private static final int DEFAULT = -1;
-    private static final CompletionStage<Void> VALID = CompletableFuture.completedStage(null);
 
     private final KafkaServices services;
     private final TopicConfigs configs;
@@ -105,13 +104,13 @@ final class TopicApis {
         if (view.topic(name).isPresent()) {
             throw exists(name);
         }
-        refuseAssignments(!topic.assignments().isEmpty());
-        int partitions =
-                topic.numPartitions() == DEFAULT
-                        ? services.options().partitions()
-                        : topic.numPartitions();
+        ReplicaAssignment assignment = ReplicaAssignment.of(view, topic);
+        int partitions = partitionsOf(topic, assignment);
         checkPartitions(view, 0, partitions);
-        int replicas = replicasOf(view, topic.replicationFactor());
+        int replicas =
+                assignment.isGiven()
+                        ? assignment.partitions().get(0).size()
+                        : replicasOf(view, topic.replicationFactor());
         Map<String, String> settings = configs.checked(settingsOf(topic));
         var retention = TopicConfigs.ruleFor(settings, Optional.empty(), view.retention());
         int actualReplicas = Math.min(view.replicasOf(replicas), view.nodes().size());
@@ -127,9 +126,17 @@ final class TopicApis {
                                     .setConfigSource(value.source().id()));
         }
         if (validatesOnly) {
-            return VALID;
+            return validate(assignment);
         }
-        return calls.change(admin -> admin.create(name, partitions, replicas, retention, settings))
+        return calls.change(
+                        admin ->
+                                admin.create(
+                                        name,
+                                        partitions,
+                                        replicas,
+                                        retention,
+                                        settings,
+                                        place(assignment)))
                 .thenAccept(
                         status -> {
                             if (status != TopicAdmin.Status.CHANGED) {
@@ -140,6 +147,15 @@ final class TopicApis {
                                     .map(services.topics()::idOf)
                                     .ifPresent(result::setTopicId);
                         });
+    }
+
+    private int partitionsOf(CreatableTopic topic, ReplicaAssignment assignment) {
+        if (assignment.isGiven()) {
+            return assignment.partitions().size();
+        }
+        return topic.numPartitions() == DEFAULT
+                ? services.options().partitions()
+                : topic.numPartitions();
     }
 
     private static Map<String, String> settingsOf(CreatableTopic topic) {
@@ -182,11 +198,13 @@ final class TopicApis {
             boolean validatesOnly) {
         TopicMetadata topic = calls.toAdminister(view, asked.name());
         checkPartitions(view, topic.partitions(), asked.count());
-        refuseAssignments(asked.assignments() != null && !asked.assignments().isEmpty());
+        ReplicaAssignment assignment =
+                ReplicaAssignment.of(
+                        view, asked, asked.count() - topic.partitions(), view.replicasOf(topic));
         if (validatesOnly) {
-            return VALID;
+            return validate(assignment);
         }
-        return calls.change(admin -> admin.grow(asked.name(), asked.count()))
+        return calls.change(admin -> admin.grow(asked.name(), asked.count(), place(assignment)))
                 .thenAccept(
                         status -> {
                             if (status == TopicAdmin.Status.FEWER) {
@@ -224,12 +242,13 @@ final class TopicApis {
         }
     }
 
-    private static void refuseAssignments(boolean areGiven) {
-        if (areGiven) {
-            throw new InvalidReplicaAssignmentException(
-                    "Walrus places the replicas of each segment itself; give the number of"
-                            + " partitions and the replication factor instead of an assignment");
-        }
+    /** Each attempt chooses the leaders again, since a node may have begun to drain. */
+    private List<Placement> place(ReplicaAssignment assignment) {
+        return assignment.placements(services.liveNodes().get());
+    }
+
+    private CompletionStage<?> validate(ReplicaAssignment assignment) {
+        return CompletableFuture.completedStage(place(assignment));
     }
 
     private static TopicExistsException exists(String name) {

@@ -13,22 +13,20 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 
 /**
- * The cluster as Kafka clients see it. A broker is a live node that has a Kafka address, and its id
- * is the node's id. Any thread may call.
+ * The cluster as Kafka clients see it. A broker is a live node that has a Kafka address. Its id is
+ * the node's id, and its rack the node's zone. Any thread may call.
  */
 public final class Brokers {
 
-    private final Node self;
+    private final int nodeId;
+    private final KafkaAddress advertised;
     private final Supplier<Set<Integer>> liveNodes;
     private final AtomicInteger referrals = new AtomicInteger();
 
     public Brokers(int nodeId, KafkaAddress advertised, Supplier<Set<Integer>> liveNodes) {
-        this.self = broker(nodeId, advertised);
+        this.nodeId = nodeId;
+        this.advertised = advertised;
         this.liveNodes = liveNodes;
-    }
-
-    public Node self() {
-        return self;
     }
 
     /**
@@ -57,7 +55,7 @@ public final class Brokers {
      */
     public Listing listing(ClusterMetadata view, boolean isCurrent) {
         List<Node> all = isCurrent ? all(view) : among(view, view.nodes().keySet());
-        List<Node> others = all.stream().filter(broker -> broker.id() != self.id()).toList();
+        List<Node> others = all.stream().filter(broker -> broker.id() != nodeId).toList();
         if (isCurrent || others.isEmpty()) {
             return new Listing(all, all);
         }
@@ -68,13 +66,13 @@ public final class Brokers {
     private List<Node> among(ClusterMetadata view, Set<Integer> live) {
         var brokers = new ArrayList<Node>();
         for (int id : view.nodes().keySet()) {
-            if (id == self.id()) {
-                brokers.add(self);
+            if (id == nodeId) {
+                brokers.add(broker(view, id, advertised));
             } else if (live.contains(id)) {
-                view.kafkaAddress(id).ifPresent(address -> brokers.add(broker(id, address)));
+                view.kafkaAddress(id).ifPresent(address -> brokers.add(broker(view, id, address)));
             }
         }
-        return brokers.isEmpty() ? List.of(self) : brokers;
+        return brokers.isEmpty() ? List.of(broker(view, nodeId, advertised)) : brokers;
     }
 
     /** Returns the broker that clients should use for a partition; see the other overload. */
@@ -109,7 +107,8 @@ public final class Brokers {
         return (int) Math.min(segment.epoch(), Integer.MAX_VALUE);
     }
 
-    private static Node broker(int id, KafkaAddress address) {
-        return new Node(id, address.host(), address.port());
+    private static Node broker(ClusterMetadata view, int id, KafkaAddress address) {
+        String zone = view.traitsOf(id).zone();
+        return new Node(id, address.host(), address.port(), zone.isEmpty() ? null : zone);
     }
 }

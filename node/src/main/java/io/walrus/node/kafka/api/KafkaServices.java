@@ -2,9 +2,11 @@ package io.walrus.node.kafka.api;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.routing.Router;
 import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
@@ -29,6 +31,8 @@ public record KafkaServices(
         Scheduler scheduler,
         NodeMemory memory,
         WriteGate gate,
+        Supplier<RaftStatus> raft,
+        LogDirectory directory,
         KafkaOptions options,
         KafkaTopics topics,
         Brokers brokers,

@@ -123,7 +123,7 @@ class AdminApisTest {
         assertFails(
                 create(new NewTopic("bad", 1, (short) 4)), InvalidReplicationFactorException.class);
         assertFails(
-                create(new NewTopic("bad", Map.of(0, List.of(1)))),
+                create(new NewTopic("bad", Map.of(0, List.of(4)))),
                 InvalidReplicaAssignmentException.class);
         assertFails(create("bad", Map.of("colour", "red")), InvalidConfigurationException.class);
         assertFails(

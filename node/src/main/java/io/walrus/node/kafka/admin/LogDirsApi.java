@@ -1,0 +1,91 @@
+package io.walrus.node.kafka.admin;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.task.DiskUsage;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Answers DescribeLogDirs. A node has one directory, which lists every partition of which the node
+ * holds a segment. The size of a partition is that of those segments.
+ */
+final class LogDirsApi {
+
+    private final KafkaServices services;
+
+    LogDirsApi(KafkaServices services) {
+        this.services = services;
+    }
+
+    /** A node that cannot catch up still knows what is on its disk. */
+    CompletionStage<DescribeLogDirsResponseData> describe(KafkaRequest request) {
+        return Stages.onEventLoop(request, services.metadata().catchUp())
+                .thenCompose(isCurrent -> measure(asked(request, services.metadata().view())))
+                .thenApply(result -> new DescribeLogDirsResponseData().setResults(List.of(result)));
+    }
+
+    private static List<TopicMetadata> asked(KafkaRequest request, ClusterMetadata view) {
+        var topics = request.data(DescribeLogDirsRequestData.class).topics();
+        Stream<TopicMetadata> partitions =
+                topics == null
+                        ? KafkaTopics.all(view).stream()
+                                .flatMap(topic -> view.partitionsOf(topic.name()).stream())
+                        : topics.stream().flatMap(topic -> partitionsOf(view, topic));
+        return partitions.filter(one -> request.rights().mayDescribe(one.topicName())).toList();
+    }
+
+    private static Stream<TopicMetadata> partitionsOf(
+            ClusterMetadata view, DescribableLogDirTopic topic) {
+        return topic.partitions().stream()
+                .distinct()
+                .flatMap(index -> KafkaTopics.partition(view, topic.topic(), index).stream());
+    }
+
+    private CompletionStage<DescribeLogDirsResult> measure(List<TopicMetadata> partitions) {
+        var result = new DescribeLogDirsResult().setLogDir(services.directory().path());
+        DiskUsage disk = services.plane().survey().disks().get(services.nodeId());
+        if (disk != null) {
+            result.setTotalBytes(disk.totalBytes()).setUsableBytes(disk.freeBytes());
+        }
+        return services.directory()
+                .bytesOf(partitions)
+                .handle(
+                        (bytes, failure) ->
+                                failure == null
+                                        ? result.setTopics(byTopic(partitions, bytes))
+                                        : result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code()));
+    }
+
+    private static List<DescribeLogDirsTopic> byTopic(
+            List<TopicMetadata> partitions, Map<String, Long> bytes) {
+        Map<String, DescribeLogDirsTopic> topics = new LinkedHashMap<>();
+        for (TopicMetadata partition : partitions) {
+            Long size = bytes.get(partition.name());
+            if (size != null) {
+                topics.computeIfAbsent(
+                                partition.topicName(),
+                                name -> new DescribeLogDirsTopic().setName(name))
+                        .partitions()
+                        .add(
+                                new DescribeLogDirsPartition()
+                                        .setPartitionIndex(partition.partition())
+                                        .setPartitionSize(size));
+            }
+        }
+        return List.copyOf(topics.values());
+    }
+}
