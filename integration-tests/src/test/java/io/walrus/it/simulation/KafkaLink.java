@@ -13,6 +13,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -37,6 +39,11 @@ final class KafkaLink {
     /** The node's end, which is created when the first bytes arrive. */
     private record Server(NodeProcess process, Supplier<SocketlessListener.Connection> accept) {}
 
+    static final String JAVA = "apache-kafka-java";
+    static final String FRANZ_GO = "kgo";
+    static final String SARAMA = "sarama";
+    static final String LIBRDKAFKA = "librdkafka";
+
     final int nodeId;
 
     private final Timeline time;
@@ -55,6 +62,8 @@ final class KafkaLink {
 
     private SocketlessListener.@Nullable Connection accepted;
     private int correlationId;
+    private String library = "";
+    private boolean expectsNoErrors;
 
     KafkaLink(Cluster cluster, int nodeId) {
         this.nodeId = nodeId;
@@ -79,6 +88,23 @@ final class KafkaLink {
 
     boolean isOpen() {
         return server != null;
+    }
+
+    /** Names the client's library, which decides how the node tells it of a new leader. */
+    KafkaLink as(String softwareName) {
+        library = softwareName;
+        var request =
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName(softwareName)
+                        .setClientSoftwareVersion("1");
+        var unused = send(request, 3, ApiVersionsResponseData.class);
+        return this;
+    }
+
+    /** Fails the run if a request times out, or gets an error that its library would report. */
+    KafkaLink expectingNoErrors() {
+        expectsNoErrors = true;
+        return this;
     }
 
     /** The result is empty if no reply arrived, in which case the request may have happened. */
@@ -107,6 +133,10 @@ final class KafkaLink {
                 isOpen() ? timeoutMillis : 1,
                 () -> {
                     if (!call.answer().future().isComplete()) {
+                        if (expectsNoErrors && isOpen()) {
+                            time.fail(
+                                    "healthy node %d did not answer %s".formatted(nodeId, request));
+                        }
                         close();
                     }
                 });
@@ -190,11 +220,29 @@ final class KafkaLink {
                     () ->
                             "node %d answers Kafka: %s"
                                     .formatted(nodeId, KafkaMember.withoutIds(reply.toString())));
-            if (reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR)) {
+            if (reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR)
+                    || (expectsNoErrors && showsFailure(reply))) {
                 time.fail("node %d answered with %s".formatted(nodeId, reply));
             }
             call.answer().complete(Optional.of(reply.data()));
         }
+    }
+
+    /** {@link KafkaReader} checks that a trim explains each position that is out of range. */
+    private boolean showsFailure(AbstractResponse reply) {
+        boolean followsRedirects =
+                switch (reply.apiKey()) {
+                    case FETCH -> library.equals(JAVA) || library.equals(FRANZ_GO);
+                    case PRODUCE -> library.equals(FRANZ_GO);
+                    default -> false;
+                };
+        return reply.errorCounts().keySet().stream()
+                .anyMatch(
+                        error ->
+                                error != Errors.NONE
+                                        && error != Errors.OFFSET_OUT_OF_RANGE
+                                        && !(error == Errors.NOT_LEADER_OR_FOLLOWER
+                                                && followsRedirects));
     }
 
     void close() {

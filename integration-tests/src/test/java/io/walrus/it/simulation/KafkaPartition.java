@@ -22,6 +22,9 @@ final class KafkaPartition {
     /** A client pauses this long after it has failed to find a node. */
     static final int BACKOFF_MILLIS = 100;
 
+    private static final List<String> LIBRARIES =
+            List.of(KafkaLink.JAVA, KafkaLink.FRANZ_GO, KafkaLink.SARAMA, KafkaLink.LIBRDKAFKA);
+
     /** The offsets in {@code [from, end)}. */
     private record Gap(long from, long end) {}
 
@@ -34,6 +37,7 @@ final class KafkaPartition {
     private final NavigableMap<Long, TopicRecord> reported = new TreeMap<>();
     private final List<Gap> skipped = new ArrayList<>();
     private final List<KafkaReader> readers = new ArrayList<>();
+    private boolean isHealthy;
 
     KafkaPartition(RecordClients records, KafkaPorts ports) {
         this.records = records;
@@ -50,7 +54,17 @@ final class KafkaPartition {
     }
 
     KafkaLink connectToAny() {
-        return ports.connect(records.clients.cluster.anyMachine().id);
+        return connect(records.clients.cluster.anyMachine().id);
+    }
+
+    KafkaLink connect(int nodeId) {
+        KafkaLink link = ports.connect(nodeId);
+        return isHealthy ? link.expectingNoErrors() : link;
+    }
+
+    /** Declares that the run has no faults, so that no client may see an error. */
+    void expectNoErrors() {
+        isHealthy = true;
     }
 
     /** Asks any node for the leader, and connects to it. */
@@ -63,7 +77,8 @@ final class KafkaPartition {
                                                 .setName(topic)));
         KafkaLink any = connectToAny();
         return any.send(request, 12, MetadataResponseData.class)
-                .compose(reply -> redirect(any, reply.flatMap(this::leaderIn)));
+                .compose(reply -> redirect(any, reply.flatMap(this::leaderIn)))
+                .map(found -> found.map(link -> link.as(time.oneOf(LIBRARIES))));
     }
 
     private Optional<Integer> leaderIn(MetadataResponseData reply) {
@@ -78,7 +93,7 @@ final class KafkaPartition {
     Future<Optional<KafkaLink>> redirect(KafkaLink from, Optional<Integer> nodeId) {
         from.close();
         Optional<KafkaLink> link =
-                nodeId.filter(id -> id > 0).map(ports::connect).filter(KafkaLink::isOpen);
+                nodeId.filter(id -> id > 0).map(this::connect).filter(KafkaLink::isOpen);
         return link.isPresent()
                 ? Future.succeededFuture(link)
                 : records.clients.sleep(BACKOFF_MILLIS).map(link);
@@ -90,6 +105,11 @@ final class KafkaPartition {
         expect(
                 before == null || before.equals(record),
                 () -> "offset %d was %s, and is now %s".formatted(offset, before, record));
+    }
+
+    /** The offset after the last record that a client has been told of. */
+    long reportedEnd() {
+        return reported.isEmpty() ? 0 : reported.lastKey() + 1;
     }
 
     /** Notes that a consumer has passed over the offsets in {@code [from, end)}. */
