@@ -5,6 +5,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -29,7 +30,32 @@ public final class AccessGate {
 
     /** Uses the token for later requests; false, without a change, if there is no such token. */
     public boolean introduce(String token) {
-        String shown = TokenHash.of(token);
+        return use(TokenHash.of(token));
+    }
+
+    /**
+     * Accepts a token with any user name, or a SCRAM user's name and password. The latter costs one
+     * key derivation, whether or not the user exists.
+     */
+    public boolean introduce(String user, String password) {
+        if (introduce(password)) {
+            return true;
+        }
+        AccessRules now = rules.get();
+        // Clients with a revoked token retry in a loop, and must not cost a derivation each time.
+        if (now.users().isEmpty() || NewToken.looksLikeOne(password)) {
+            return false;
+        }
+        ScramVerifier verifier = now.verifierOf(user, ScramVerifier.Mechanism.SHA_256);
+        return verifier.matches(password) && introduceProven(user, verifier);
+    }
+
+    /** Accepts a user who has proved to know the verifier's password, if it is still in force. */
+    public boolean introduceProven(String user, ScramVerifier verifier) {
+        return use(AccessRules.loginOf(user, verifier));
+    }
+
+    private boolean use(String shown) {
         if (rules.get().ofHash(shown).isEmpty()) {
             return false;
         }
@@ -54,6 +80,12 @@ public final class AccessGate {
     /** Whether the connection has a right on a topic. On a node without tokens, it has all. */
     public boolean may(Right right, String topic) {
         return isGranted(grants -> grants.may(right, topic));
+    }
+
+    /** Whether the connection has the read right on any pattern. */
+    public boolean mayReadSomeTopic() {
+        return isGranted(
+                grants -> !grants.patterns().getOrDefault(Right.READ, List.of()).isEmpty());
     }
 
     /** Whether the connection has the admin right on all topics. */

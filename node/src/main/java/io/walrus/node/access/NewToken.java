@@ -32,6 +32,17 @@ public record NewToken(String token, String entry) {
         return new NewToken(token, entry.toString());
     }
 
+    /** Returns whether the text has the form of a token from {@link #of}. */
+    static boolean looksLikeOne(String text) {
+        return text.matches("wt-[A-Za-z0-9_-]{43}");
+    }
+
+    /** Does not show the token. */
+    @Override
+    public String toString() {
+        return entry;
+    }
+
     private static void add(ObjectNode entry, Right right, List<String> patterns) {
         if (!patterns.isEmpty()) {
             var list = entry.putArray(right.word());

@@ -16,11 +16,12 @@ final class TokenHash {
     private TokenHash() {}
 
     static String of(String token) {
+        return HexFormat.of().formatHex(digest("SHA-256", token.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    static byte[] digest(String algorithm, byte[] bytes) {
         try {
-            byte[] hash =
-                    MessageDigest.getInstance("SHA-256")
-                            .digest(token.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash);
+            return MessageDigest.getInstance(algorithm).digest(bytes);
         } catch (NoSuchAlgorithmException everyJdkHasIt) {
             throw new IllegalStateException(everyJdkHasIt);
         }

@@ -1,7 +1,13 @@
 package io.walrus.node.command;
 
 import io.walrus.node.access.NewToken;
+import io.walrus.node.access.ScramUser;
+import io.walrus.text.TextFile;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -14,13 +20,20 @@ import picocli.CommandLine.Parameters;
         description = {
             "Create a client token and print its entry for the nodes' tokens file.",
             "PATTERN is a topic name, or a prefix followed by *. The admin right on * also allows"
-                    + " cluster administration, such as draining and removing nodes."
+                    + " cluster administration, such as draining and removing nodes.",
+            "It also prints a SCRAM entry, with which Kafka clients log in as NAME. Their password"
+                    + " is the token, unless you give --password-file."
         },
         sortOptions = false,
         mixinStandardHelpOptions = true)
 final class TokenCommand implements Callable<Integer> {
 
-    @Parameters(paramLabel = "NAME", description = "Name that identifies the token in messages.")
+    /** Anything shorter may be a password, whose fast hash must not be stored. */
+    private static final int TOKEN_LENGTH_MIN = 32;
+
+    @Parameters(
+            paramLabel = "NAME",
+            description = "Name that identifies the token in messages, and the SCRAM user name.")
     private String name;
 
     @Option(
@@ -44,6 +57,18 @@ final class TokenCommand implements Callable<Integer> {
             description = "Topics that the token may create, roll over and delete.")
     private List<String> admin = List.of();
 
+    @Option(
+            names = "--password-file",
+            paramLabel = "FILE",
+            description = "Let Kafka clients log in as NAME with the password in this file.")
+    private Path passwordFile;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "Create no token; print only a SCRAM entry for the token in this file.")
+    private Path tokenFile;
+
     private final PrintStream out;
     private final PrintStream err;
 
@@ -54,24 +79,87 @@ final class TokenCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (read.isEmpty() && write.isEmpty() && admin.isEmpty()) {
-            err.println(
-                    "walrus token: specify at least one right with --read, --write or --admin"
-                            + " PATTERN");
-            return 2;
-        }
         try {
-            NewToken made = NewToken.of(name, read, write, admin);
-            out.println(made.token());
-            err.println(
-                    "The line above is the token. Give it to the client now, because it is not"
-                            + " stored anywhere.");
-            err.println("Add this entry to the {\"tokens\": [ … ]} array in the --tokens file:");
-            err.println(made.entry());
+            if (tokenFile == null) {
+                createToken();
+            } else {
+                addUserToToken();
+            }
             return 0;
         } catch (IllegalArgumentException refused) {
             err.println("walrus token: " + refused.getMessage());
             return 2;
+        }
+    }
+
+    private void createToken() {
+        require(hasRights(), "specify at least one right with --read, --write or --admin PATTERN");
+        NewToken made = NewToken.of(name, read, write, admin);
+        String scram =
+                passwordFile != null || ScramUser.isValidName(name)
+                        ? scramEntryOf(made.token())
+                        : "The token has no SCRAM entry, because that needs a name of at most 255"
+                                + " ASCII characters.";
+        out.println(made.token());
+        err.println(
+                "The line above is the token. Give it to the client now, because it is not"
+                        + " stored anywhere.");
+        err.println(scram);
+        err.println("Add this entry to the {\"tokens\": [ … ]} array in the --tokens file:");
+        err.println(made.entry());
+    }
+
+    private void addUserToToken() {
+        require(
+                !hasRights(),
+                "--token-file takes no rights, because the token's entry already has them");
+        String token = secretIn("--token-file", tokenFile).strip();
+        require(
+                token.length() >= TOKEN_LENGTH_MIN,
+                "--token-file: expected a token of at least %d characters; for a password, use --password-file and give its rights"
+                        .formatted(TOKEN_LENGTH_MIN));
+        err.println(scramEntryOf(token));
+    }
+
+    private boolean hasRights() {
+        return !(read.isEmpty() && write.isEmpty() && admin.isEmpty());
+    }
+
+    private String scramEntryOf(String token) {
+        require(
+                ScramUser.isValidName(name),
+                "a SCRAM user name must have 1 to 255 ASCII characters; got '" + name + "'");
+        String password = passwordFile == null ? token : secretIn("--password-file", passwordFile);
+        return "For Kafka clients that use %s, add this entry to the {\"scram\": { … }} object in the --tokens file:%n%s"
+                .formatted(
+                        passwordFile == null ? "SCRAM" : "the password",
+                        ScramUser.of(name, token, password).entry());
+    }
+
+    /** Spaces may be part of a password, so only the ends of lines are removed. */
+    private static String secretIn(String flag, Path file) {
+        List<String> lines;
+        try {
+            lines = TextFile.read(file).lines().filter(line -> !line.isEmpty()).toList();
+        } catch (IOException unreadable) {
+            String why =
+                    unreadable instanceof NoSuchFileException
+                            ? "no such file"
+                            : unreadable instanceof AccessDeniedException
+                                    ? "permission denied"
+                                    : unreadable.getMessage();
+            throw new IllegalArgumentException(
+                    "%s: cannot read %s: %s".formatted(flag, file, why), unreadable);
+        }
+        require(
+                lines.size() == 1,
+                "%s: expected one line in %s, found %d".formatted(flag, file, lines.size()));
+        return lines.get(0);
+    }
+
+    private static void require(boolean ok, String otherwise) {
+        if (!ok) {
+            throw new IllegalArgumentException(otherwise);
         }
     }
 }

@@ -108,6 +108,7 @@ public final class KafkaListener implements KafkaFrontEnd {
         var groups = new GroupApis(services);
         closers.push(groups::close);
         apis.addAll(groups.apis());
+        apis.add(ScramUsersApi.of(node.access()));
         var opened =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis),

@@ -134,12 +134,11 @@ final class RequestRunner {
             Frame frame, Reservation parsed, Consumer<Boolean> holdsBack) {
         try {
             if (authentication.expectsRawToken()) {
-                return CompletableFuture.completedStage(
-                        authentication
-                                .accept(frame.bytes())
-                                .map(Result::close)
-                                .orElseGet(
-                                        () -> new Result(List.of(ByteBuffer.allocate(4)), null)));
+                Authentication.Answer answer = authentication.accept(frame.bytes());
+                // Without a header there is no error code, so a failure only closes the connection.
+                List<ByteBuffer> reply =
+                        answer.refusal() == null ? List.of(answer.rawFrame()) : List.of();
+                return CompletableFuture.completedStage(new Result(reply, answer.refusal()));
             }
             KafkaRequest request = parse(frame, parsed, holdsBack);
             Result ofConnection = answerHere(request);
@@ -263,9 +262,7 @@ final class RequestRunner {
             return send(
                     request,
                     reply,
-                    reply.errorCode() == Errors.NONE.code()
-                            ? null
-                            : "expected a single SASL handshake with sasl.mechanism=PLAIN");
+                    reply.errorCode() == Errors.NONE.code() ? null : Authentication.BAD_HANDSHAKE);
         }
         if (request.body() instanceof SaslAuthenticateRequest authenticate) {
             var reply = authentication.authenticate(authenticate.data().authBytes());
