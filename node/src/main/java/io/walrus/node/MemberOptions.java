@@ -20,7 +20,7 @@ final class MemberOptions {
         var toClients = Advertised.parse("client", options.clientAdvertise(), true);
         var member = new RaftMetadataOptions();
         if (!options.tlsCert().isEmpty() && !options.raftTls().equals("off")) {
-            member.tls(tls::forServer, tls::forPeers)
+            member.tls(tls::forRaftPort, tls::forPeers)
                     .tlsRequired(options.raftTls().equals("required"));
         }
         return member.nodeId(options.nodeId())

@@ -88,8 +88,8 @@ final class NodeWiring {
     private volatile boolean isStopping;
     private volatile long diskTimer = -1;
     private final NodeConsole console;
+    private final SecurityFiles security;
     private final PortTls tls;
-    private final TokensFile tokens;
     private final KafkaPort kafka;
     private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
 
@@ -115,8 +115,8 @@ final class NodeWiring {
         this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
-        this.tls = new PortTls(vertx, options, this::secure);
-        this.tokens = new TokensFile(vertx, options);
+        this.security = new SecurityFiles(options, this::secure, this::peerToken);
+        this.tls = security.tls();
         this.kafka = new KafkaPort(vertx, options, scheduler);
     }
 
@@ -125,8 +125,7 @@ final class NodeWiring {
      */
     Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
-        return tls.start()
-                .compose(read -> tokens.start())
+        return security.start(vertx)
                 .compose(read -> kafka.load())
                 .compose(loaded -> checkProtobuf())
                 .compose(usable -> folders.check())
@@ -173,7 +172,11 @@ final class NodeWiring {
 
     /** The current rules. */
     AccessRules access() {
-        return tokens.rules();
+        return security.rules();
+    }
+
+    SecurityFiles security() {
+        return security;
     }
 
     /** The metadata member checks this too, but only after the log has been created. */
@@ -466,7 +469,7 @@ final class NodeWiring {
                                 console.openCounts(),
                                 console.status()),
                         membership,
-                        tokens::rules,
+                        security::rules,
                         peerToken()::equals,
                         memory);
         return services.tryComplete(open)
@@ -484,7 +487,7 @@ final class NodeWiring {
                         scheduler,
                         memory,
                         leasedWrites,
-                        tokens::rules,
+                        security::rules,
                         clientConnections,
                         metadata::status,
                         new LogDirectory(
@@ -521,10 +524,9 @@ final class NodeWiring {
         if (plane != null) {
             plane.maintenance().stopWaiting();
         }
-        tls.stop();
+        security.stop();
         outOfMemory.stop();
         vertx.cancelTimer(diskTimer);
-        tokens.stop();
         return parts.stop(NodeParts.Stage.SERVICES)
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)

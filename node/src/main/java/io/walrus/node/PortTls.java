@@ -1,12 +1,14 @@
 package io.walrus.node;
 
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.tls.TlsFiles;
+import io.walrus.node.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -16,82 +18,66 @@ import java.util.function.Consumer;
  */
 final class PortTls {
 
-    private record Read(ServerSSLOptions server, ClientSSLOptions peers) {}
-
-    private final WatchedFiles<Read> watched;
+    private final WatchedFiles<TlsSettings> watched;
     private final Consumer<ServerSSLOptions> whenChanged;
-    private volatile Read current;
+    private volatile Optional<TlsSettings> current = Optional.empty();
 
     /**
      * @param whenChanged takes the options for ports after each change of the files
      */
-    PortTls(Vertx vertx, NodeOptions options, Consumer<ServerSSLOptions> whenChanged) {
+    PortTls(NodeOptions options, Consumer<ServerSSLOptions> whenChanged) {
         this.whenChanged = whenChanged;
-        this.watched =
-                filesOf(options)
-                        .map(
-                                files ->
-                                        new WatchedFiles<>(
-                                                vertx,
-                                                files.all(),
-                                                () -> read(vertx, files),
-                                                this::take))
-                        .orElse(null);
+        var files =
+                new TlsFiles(
+                        Path.of(options.tlsCert()),
+                        Path.of(options.tlsKey()),
+                        Optional.of(options.tlsCa()).filter(ca -> !ca.isEmpty()).map(Path::of));
+        Map<String, Path> byFlag = new HashMap<>();
+        if (!options.tlsCert().isEmpty()) {
+            byFlag.put("--tls-cert", files.certificate());
+            byFlag.put("--tls-key", files.key());
+            files.authority().ifPresent(authority -> byFlag.put("--tls-ca", authority));
+        }
+        this.watched = new WatchedFiles<>(byFlag, () -> read(files), this::take);
     }
 
-    /** The key is parsed here, because new Raft and peer connections use the result unchecked. */
-    private static Read read(Vertx vertx, TlsFiles files) throws IOException {
-        var read = new Read(files.forServer(), files.forPeers());
-        try {
-            read.server().getKeyCertOptions().getKeyManagerFactory(vertx);
-        } catch (Exception unusable) {
-            throw new IOException(
-                    files.key() + ": cannot use this private key: " + unusable.getMessage(),
-                    unusable);
+    private TlsSettings read(TlsFiles files) throws IOException {
+        TlsSettings read = files.read();
+        if (current.isPresent()) {
+            read.checkAsSuccessorOf(current.get(), Instant.now());
         }
         return read;
     }
 
-    private static Optional<TlsFiles> filesOf(NodeOptions options) {
-        return options.tlsCert().isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        new TlsFiles(
-                                Path.of(options.tlsCert()),
-                                Path.of(options.tlsKey()),
-                                Optional.of(options.tlsCa())
-                                        .filter(ca -> !ca.isEmpty())
-                                        .map(Path::of)));
-    }
-
-    private void take(Read read) {
-        boolean first = current == null;
-        current = read;
+    private void take(TlsSettings read) {
+        boolean first = current.isEmpty();
+        current = Optional.of(read);
         if (!first) {
-            whenChanged.accept(read.server());
+            whenChanged.accept(read.forClients());
         }
     }
 
-    /** Reads the files, if there are any to read. */
-    Future<Void> start() {
-        return watched == null ? Future.succeededFuture() : watched.start();
+    WatchedFiles<?> files() {
+        return watched;
     }
 
-    void stop() {
-        if (watched != null) {
-            watched.stop();
-        }
+    /** The settings in force; empty without TLS. */
+    Optional<TlsSettings> current() {
+        return current;
     }
 
     /** For the client port; null: plain TCP. */
     ServerSSLOptions forServer() {
-        Read now = current;
-        return now == null ? null : now.server();
+        return current.map(TlsSettings::forClients).orElse(null);
+    }
+
+    /** For the Raft port of a node that has a certificate. */
+    ServerSSLOptions forRaftPort() {
+        return current.orElseThrow().forRaftPort();
     }
 
     /** For connections to other nodes; null: plain TCP. */
     ClientSSLOptions forPeers() {
-        Read now = current;
-        return now == null ? null : now.peers();
+        return current.map(TlsSettings::forPeers).orElse(null);
     }
 }

@@ -18,6 +18,7 @@ import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.RecentReplicaCounts;
 import io.walrus.node.observe.ReplicaCounts;
+import io.walrus.node.observe.SecurityState;
 import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.Verdict;
 import io.walrus.node.observe.WalrusVersion;
@@ -265,6 +266,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public Optional<DiskOutlook> diskOutlook() {
         return diskForecast.outlook();
+    }
+
+    @Override
+    public SecurityState security() {
+        return wiring.security().state();
     }
 
     @Override

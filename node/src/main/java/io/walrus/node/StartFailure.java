@@ -10,7 +10,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -43,12 +42,6 @@ final class StartFailure {
             return taken.getMessage();
         }
         if (causeOf(failure, FileSystemException.class) instanceof FileSystemException refused) {
-            for (Map.Entry<String, String> read : filesToRead(options).entrySet()) {
-                if (read.getValue().equals(refused.getFile())) {
-                    return "%s: cannot read %s: %s"
-                            .formatted(read.getKey(), refused.getFile(), reasonOf(refused));
-                }
-            }
             if (refused instanceof AccessDeniedException) {
                 return notWritable(refused.getFile());
             }
@@ -102,15 +95,6 @@ final class StartFailure {
                         ? "stop the process that uses the port, or choose"
                         : "choose")
                 + " another port with --%1$s-port (option %1$sPort)".formatted(port);
-    }
-
-    /** Files outside the data directory, by the flag that names them. */
-    private static Map<String, String> filesToRead(NodeOptions options) {
-        return Map.of(
-                "--tokens", options.tokensFile(),
-                "--tls-cert", options.tlsCert(),
-                "--tls-key", options.tlsKey(),
-                "--tls-ca", options.tlsCa());
     }
 
     private static String reasonOf(FileSystemException refused) {

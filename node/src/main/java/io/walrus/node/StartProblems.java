@@ -3,7 +3,6 @@ package io.walrus.node;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
-import io.walrus.node.options.NodeOption;
 import io.walrus.text.PathText;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
@@ -49,7 +48,7 @@ final class StartProblems {
         found.checkLimits();
         found.checkPorts();
         found.checkRaftAccess();
-        found.checkFiles();
+        found.attempt("", () -> SecurityFiles.check(options));
         found.checkStorage();
         return List.copyOf(found.problems);
     }
@@ -116,27 +115,6 @@ final class StartProblems {
                         .sharedSecret(options.clusterSecret())
                         .allowInsecure(options.allowInsecure());
         attempt("", () -> RaftMetadata.checkOptions(member));
-    }
-
-    private void checkFiles() {
-        checkReadable(NodeOption.TLS_CERT, options.tlsCert());
-        checkReadable(NodeOption.TLS_KEY, options.tlsKey());
-        checkReadable(NodeOption.TLS_CA, options.tlsCa());
-        checkReadable(NodeOption.TOKENS_FILE, options.tokensFile());
-    }
-
-    private void checkReadable(NodeOption option, String name) {
-        Path file = Path.of(name);
-        if (name.isEmpty() || (Files.isReadable(file) && !Files.isDirectory(file))) {
-            return;
-        }
-        String reason = Files.isDirectory(file) ? "it is a directory" : "permission denied";
-        problems.add(
-                "%s: cannot read %s: %s"
-                        .formatted(
-                                option.flags().get(0),
-                                file.toAbsolutePath(),
-                                Files.notExists(file) ? "no such file" : reason));
     }
 
     private void checkStorage() {

@@ -1,48 +1,58 @@
 package io.walrus.node;
 
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.walrus.node.access.AccessRules;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.function.Supplier;
 
 /** The access rules of a node. The tokens file is read again when it changes. */
 final class TokensFile {
 
-    private final @Nullable WatchedFiles<AccessRules> watched;
+    private static final System.Logger LOG = System.getLogger(TokensFile.class.getName());
+
+    private final Path file;
+    private final WatchedFiles<AccessRules> watched;
     private volatile AccessRules rules = AccessRules.open();
 
-    TokensFile(Vertx vertx, NodeOptions options) {
-        Path file = Path.of(options.tokensFile());
+    /**
+     * @param decoyKey see {@link AccessRules#parse(String, Supplier)}
+     */
+    TokensFile(NodeOptions options, Supplier<String> decoyKey) {
+        this.file = Path.of(options.tokensFile());
         this.watched =
-                options.tokensFile().isEmpty()
-                        ? null
-                        : new WatchedFiles<>(
-                                vertx, List.of(file), () -> rulesOf(file), read -> rules = read);
+                new WatchedFiles<>(
+                        options.tokensFile().isEmpty() ? Map.of() : Map.of("--tokens", file),
+                        () -> read(decoyKey),
+                        this::take);
     }
 
-    /** Reads the file, if the node has one. */
-    Future<Void> start() {
-        return watched == null ? Future.succeededFuture() : watched.start();
+    private void take(AccessRules read) {
+        boolean isReload = rules.wantsToken();
+        rules = read;
+        if (isReload) {
+            warnings().forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
+        }
+    }
+
+    List<String> warnings() {
+        return rules.warnings().stream().map(warning -> file + ": " + warning).toList();
+    }
+
+    WatchedFiles<?> files() {
+        return watched;
     }
 
     AccessRules rules() {
         return rules;
     }
 
-    void stop() {
-        if (watched != null) {
-            watched.stop();
-        }
-    }
-
-    private static AccessRules rulesOf(Path file) throws IOException {
+    private AccessRules read(Supplier<String> decoyKey) throws IOException {
         String text = TextFile.read(file);
         try {
-            return AccessRules.parse(text);
+            return AccessRules.parse(text, decoyKey);
         } catch (IllegalArgumentException refused) {
             throw new IllegalArgumentException(file + ": " + refused.getMessage(), refused);
         }

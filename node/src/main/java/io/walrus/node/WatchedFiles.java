@@ -1,95 +1,149 @@
 package io.walrus.node;
 
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 
 /**
- * A value that is read from files, and read again when one of them has changed. What cannot be read
- * then is logged, and the earlier value stays in force.
+ * A value that is read from files, and read again when one of them has changed. If the new files
+ * cannot be used, the earlier value stays in force and {@link #problem} reports why.
  *
  * <p>Files are looked at on a worker thread, never on an event loop.
  */
 final class WatchedFiles<T> {
 
     private static final long LOOK_MILLIS = 1_000;
+
+    /** A problem can end without a change to the files, as when a certificate becomes valid. */
+    private static final int LOOKS_PER_RETRY = 5;
+
+    private static final long FILE_BYTES_MAX = 64 << 20;
     private static final System.Logger LOG = System.getLogger(WatchedFiles.class.getName());
 
-    private final Vertx vertx;
-    private final List<Path> files;
+    private final Map<String, Path> files;
     private final Callable<T> reading;
     private final Consumer<T> whenRead;
     private List<String> seen = List.of();
-    private long timer = -1;
+    private int looks;
+    private volatile Optional<String> problem = Optional.empty();
+    private volatile Runnable cancel = () -> {};
 
     /**
+     * @param files by the flag that names them; with none, nothing is ever read
      * @param reading reads the value; a failure says what was expected and what was found
-     * @param whenRead takes the value, the first one too; on a Vert.x context
+     * @param whenRead takes the value, the first one too
      */
-    WatchedFiles(Vertx vertx, List<Path> files, Callable<T> reading, Consumer<T> whenRead) {
-        this.vertx = vertx;
-        this.files = List.copyOf(files);
+    WatchedFiles(Map<String, Path> files, Callable<T> reading, Consumer<T> whenRead) {
+        this.files = new TreeMap<>(files);
         this.reading = reading;
         this.whenRead = whenRead;
     }
 
-    /** Reads for the first time; fails if that is not possible. */
-    Future<Void> start() {
-        return vertx.executeBlocking(
-                        () -> {
-                            seen = look();
-                            return reading.call();
-                        })
-                .onSuccess(whenRead::accept)
-                .onSuccess(read -> timer = vertx.setPeriodic(LOOK_MILLIS, tick -> readIfChanged()))
-                .mapEmpty();
+    /** Reads for the first time, and blocks. */
+    void load() throws Exception {
+        if (!files.isEmpty()) {
+            seen = look();
+            whenRead.accept(read());
+        }
+    }
+
+    /** Starts to look for changes since {@link #load}. */
+    void watch(Vertx vertx) {
+        if (!files.isEmpty()) {
+            long timer = vertx.setPeriodic(LOOK_MILLIS, tick -> reloadIfChanged(vertx));
+            cancel = () -> vertx.cancelTimer(timer);
+        }
     }
 
     /** May be called twice, and without a start. */
     void stop() {
-        vertx.cancelTimer(timer);
+        cancel.run();
     }
 
-    private void readIfChanged() {
-        vertx.executeBlocking(() -> hasChanged() ? reading.call() : null)
+    /** Why the files on disk are not the ones in force. Any thread may ask. */
+    Optional<String> problem() {
+        return problem;
+    }
+
+    private void reloadIfChanged(Vertx vertx) {
+        vertx.executeBlocking(() -> isDue() ? read() : null)
                 .onSuccess(
                         read -> {
                             if (read != null) {
-                                LOG.log(System.Logger.Level.INFO, "reloaded {0}", files);
+                                LOG.log(System.Logger.Level.INFO, "reloaded {0}", files.values());
                                 whenRead.accept(read);
+                                problem = Optional.empty();
                             }
                         })
-                .onFailure(
-                        failure ->
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "cannot reload {0}, so the previous version remains in"
-                                                + " effect: {1}",
-                                        files,
-                                        failure.getMessage()));
+                .onFailure(failure -> report(String.valueOf(failure.getMessage())));
     }
 
-    private boolean hasChanged() throws IOException {
+    private void report(String why) {
+        if (!problem.equals(Optional.of(why))) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "cannot reload {0}, so the previous version remains in effect: {1}",
+                    files.values(),
+                    why);
+        }
+        problem = Optional.of(why);
+    }
+
+    private T read() throws Exception {
+        for (Map.Entry<String, Path> file : files.entrySet()) {
+            Optional<String> why = whyUnreadable(file.getValue());
+            if (why.isPresent()) {
+                throw new IOException(
+                        "%s: cannot read %s: %s"
+                                .formatted(
+                                        file.getKey(),
+                                        file.getValue().toAbsolutePath(),
+                                        why.get()));
+            }
+        }
+        return reading.call();
+    }
+
+    private static Optional<String> whyUnreadable(Path file) throws IOException {
+        if (Files.notExists(file)) {
+            return Optional.of("no such file");
+        }
+        if (Files.isDirectory(file)) {
+            return Optional.of("it is a directory");
+        }
+        if (!Files.isReadable(file)) {
+            return Optional.of("permission denied");
+        }
+        return Files.size(file) > FILE_BYTES_MAX
+                ? Optional.of("it is larger than " + (FILE_BYTES_MAX >> 20) + " MiB")
+                : Optional.empty();
+    }
+
+    private boolean isDue() {
         List<String> now = look();
         boolean changed = !now.equals(seen);
         seen = now;
-        return changed;
+        return changed || (problem.isPresent() && ++looks % LOOKS_PER_RETRY == 0);
     }
 
-    private List<String> look() throws IOException {
-        var marks = new ArrayList<String>();
-        for (Path file : files) {
-            marks.add(
-                    Files.exists(file)
-                            ? Files.getLastModifiedTime(file) + " " + Files.size(file)
-                            : "gone");
+    private List<String> look() {
+        return files.values().stream().map(WatchedFiles::versionOf).toList();
+    }
+
+    private static String versionOf(Path file) {
+        try {
+            var now = Files.readAttributes(file, BasicFileAttributes.class);
+            return now.lastModifiedTime() + " " + now.size() + " " + now.fileKey();
+        } catch (IOException reportedByTheRead) {
+            return "gone";
         }
-        return marks;
     }
 }

@@ -39,6 +39,22 @@ final class PemFiles {
         write(name, made(name, name, "-ext", "san=ip:127.0.0.1"));
     }
 
+    /** A self-signed certificate for 127.0.0.1 that has expired. */
+    void expired(String name) {
+        write(
+                name,
+                made(name + "-expired", name, "-ext", "san=ip:127.0.0.1", "-startdate", "-11y"));
+    }
+
+    /** Writes the certificates of the parts to {@code name}.crt, in that order. */
+    Path joined(String name, String... parts) throws IOException {
+        var all = new StringBuilder();
+        for (String part : parts) {
+            all.append(Files.readString(crt(part)));
+        }
+        return Files.writeString(crt(name), all);
+    }
+
     /** An authority, under {@code name}.crt. */
     void authority(String name) {
         write(name, made(authorityAlias(name), name, "-ext", "bc:c"));
@@ -138,7 +154,7 @@ final class PemFiles {
         }
     }
 
-    private static String pem(String what, byte[] bytes) {
+    static String pem(String what, byte[] bytes) {
         return "-----BEGIN %s-----%n%s%n-----END %s-----%n"
                 .formatted(
                         what,

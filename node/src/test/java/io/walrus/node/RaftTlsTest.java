@@ -82,7 +82,7 @@ final class RaftTlsTest {
     void rollingSwitchKeepsEveryWriteAndLeavesNoPlainText() {
         List<Integer> ids = List.of(1, 2, 3);
         ids.forEach(id -> start(id, "off", "node"));
-        WalrusClient client = client();
+        WalrusClient client = client("node");
         NodeFixture.await(client.register("before-the-switch"));
         assertThat(takeTraffic()).contains("before-the-switch", "storeId");
         var writer = new Writer(client, "before-the-switch");
@@ -188,6 +188,62 @@ final class RaftTlsTest {
         awaitEncryption(1, Map.of(2, true, 4, false));
     }
 
+    @Test
+    void callerWhoseCertificateIsNotListedCannotJoin() throws IOException {
+        pem.authority("ca");
+        pem.signed("shop", "ca");
+        pem.signed("unrelated", "ca");
+        start(1, "required", "shop");
+
+        // It trusts node 1 and knows the secret, and the same authority issued its certificate.
+        pem.joined("unrelated", "unrelated", "shop");
+        Future<WalrusNode> stranger = launch(2, "required", "unrelated", draft -> {});
+
+        awaitWarning("Raft port at 127.0.0.1:" + proxy(1).port() + ": the TLS handshake failed");
+        assertThat(stranger.isComplete()).isFalse();
+        assertThat(Objects.requireNonNull(nodes.get(1)).raftStatus().encrypted()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void rollingRenewalKeepsEveryWrite() throws IOException {
+        pem.selfSigned("next");
+        pem.joined("both", "node", "next");
+        List<Integer> ids = List.of(1, 2, 3);
+        for (int id : ids) {
+            replace("of" + id, "node");
+            start(id, "required", "of" + id);
+        }
+        WalrusClient client = client("both");
+        NodeFixture.await(client.register("orders"));
+        var writer = new Writer(client, "orders");
+
+        // Node 1 reloads its files, and the others restart, so all connections are made anew.
+        for (List<String> step :
+                List.of(
+                        List.of("both", "node"),
+                        List.of("both", "next"),
+                        List.of("next", "next"))) {
+            for (int id : ids) {
+                Files.write(pem.crt("of" + id), Files.readAllBytes(pem.crt(step.get(0))));
+                Files.write(pem.key("of" + id), Files.readAllBytes(pem.key(step.get(1))));
+                if (id > 1) {
+                    start(id, "required", "of" + id);
+                }
+                awaitEncryption(id, allEncrypted(id));
+                writer.awaitProgress();
+            }
+        }
+
+        List<String> written =
+                IntStream.range(0, writer.stop()).mapToObj(Integer::toString).toList();
+        WalrusClient renewed = client("next");
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(readAll(renewed, "orders")).isEqualTo(written));
+    }
+
     /** Starts a node, or restarts it with these settings, and waits until it is ready. */
     private void start(int id, String mode, String certificate) {
         NodeFixture.await(launch(id, mode, certificate, draft -> {}));
@@ -235,13 +291,13 @@ final class RaftTlsTest {
         Files.copy(pem.crt(by), pem.crt(name), StandardCopyOption.REPLACE_EXISTING);
     }
 
-    private WalrusClient client() {
+    private WalrusClient client(String trusted) {
         var net =
                 new NetClientOptions()
                         .setSsl(true)
                         .setHostnameVerificationAlgorithm("HTTPS")
                         .setTrustOptions(
-                                new PemTrustOptions().addCertPath(pem.crt("node").toString()));
+                                new PemTrustOptions().addCertPath(pem.crt(trusted).toString()));
         List<String> addresses =
                 clientPorts.values().stream().map(port -> "127.0.0.1:" + port).toList();
         return WalrusClient.create(

@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,8 +25,10 @@ class StartFailureTest {
         NodeOptions options =
                 NodeOptions.fromJson("{\"tlsCert\": \"/none/c.pem\", \"tlsKey\": \"/none/k.pem\"}");
 
-        assertThat(StartFailure.explain(new NoSuchFileException("/none/k.pem"), options))
-                .isEqualTo("--tls-key: cannot read /none/k.pem: no such file");
+        Throwable failure = catchThrowable(() -> SecurityFiles.check(options));
+
+        assertThat(StartFailure.explain(failure, options))
+                .isEqualTo("--tls-cert: cannot read /none/c.pem: no such file");
     }
 
     @ParameterizedTest

@@ -45,6 +45,10 @@ public final class HealthCheck {
         boolean hasLease();
 
         ReplicaCounts replicaCounts();
+
+        default SecurityState security() {
+            return SecurityState.NONE;
+        }
     }
 
     /** The parts of a serving node. */
@@ -126,6 +130,7 @@ public final class HealthCheck {
         var faults =
                 new ArrayList<>(
                         LocalFaults.of(self.id(), self.view(), parts.plane(), parts.store()));
+        faults.addAll(self.security().faults(self.id()));
         if (lacksMemory) {
             faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
         }

@@ -90,6 +90,18 @@ public enum HealthCode {
             Severity.FAULT,
             "On node {node}, the copying of {N segment} cannot finish",
             "The node's log has the cause, and the work resumes once that is fixed"),
+    CERTIFICATE_INVALID(
+            Severity.FAULT,
+            "Node {node} uses a TLS certificate that is not valid at this time",
+            "Renew the certificate, or correct the node's clock"),
+    TLS_NOT_RELOADED(
+            Severity.FAULT,
+            "Node {node} cannot use its changed TLS files, so it still uses the previous ones",
+            "Correct the files before you restart that node"),
+    TOKENS_NOT_RELOADED(
+            Severity.FAULT,
+            "Node {node} cannot use its changed tokens file, so the previous tokens remain valid",
+            "Correct the file before you restart that node"),
     TOO_FEW_REPLICAS(
             Severity.RISK,
             "There are too few replicas of {N segment}",

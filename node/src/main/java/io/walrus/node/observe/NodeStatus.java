@@ -111,6 +111,11 @@ public interface NodeStatus {
         return diskOutlook().flatMap(DiskOutlook::sentence);
     }
 
+    /** The state of the certificate and the tokens. */
+    default SecurityState security() {
+        return SecurityState.NONE;
+    }
+
     /** The memory budget. */
     NodeMemory memory();
 

@@ -1,97 +1,136 @@
 package io.walrus.node.tls;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.ClientAuth;
-import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemKeyCertOptions;
-import io.vertx.core.net.PemTrustOptions;
-import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.text.TextFile;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.net.ssl.X509KeyManager;
 
 /**
- * PEM files: a certificate with its chain, its key, and the trusted authority.
+ * The PEM files of a node.
  *
- * <p>Both methods read the files, and block. A file that cannot be used is an {@link IOException}
- * that names it.
- *
- * @param certificate of this node
- * @param key of that certificate, PKCS#8, not encrypted
- * @param authority whose certificates clients must show, and nodes do; without it, clients show
- *     none, and the nodes of a cluster share one certificate and trust that one alone
+ * @param certificate this node's certificate and its issuers; without an authority, also any other
+ *     certificates that nodes may present, as during a renewal
+ * @param key the unencrypted key of this node's certificate
+ * @param authority the issuers of the certificates that clients and nodes must present
  */
 public record TlsFiles(Path certificate, Path key, Optional<Path> authority) {
 
-    private static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+    private static final Pattern KEY = Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----");
 
-    /** All of them, to be watched. */
-    public List<Path> all() {
-        var all = new ArrayList<>(List.of(certificate, key));
-        authority.ifPresent(all::add);
-        return List.copyOf(all);
-    }
-
-    /** For a port: with an authority, a client without a certificate of it is not let in. */
-    public ServerSSLOptions forServer() throws IOException {
-        var options = new ServerSSLOptions().setKeyCertOptions(keyCertificate());
-        PROTOCOLS.forEach(options::addEnabledSecureTransportProtocol);
-        if (authority.isPresent()) {
-            options.setClientAuth(ClientAuth.REQUIRED).setTrustOptions(trust(authority.get()));
-        }
-        return options;
-    }
+    /** The JDK refuses every handshake with a shorter key. */
+    private static final int RSA_BITS_MIN = 1024;
 
     /**
-     * For connections to other nodes: with an authority, a node must carry its own name; without,
-     * it must carry this very certificate.
+     * Reads each file once, and blocks.
+     *
+     * @throws IOException if no handshake could succeed with these files; it names the file
      */
-    public ClientSSLOptions forPeers() throws IOException {
-        return new ClientSSLOptions()
-                .setKeyCertOptions(keyCertificate())
-                .setTrustOptions(trust(authority.orElse(certificate)))
-                .setHostnameVerificationAlgorithm(authority.isPresent() ? "HTTPS" : "");
+    public TlsSettings read() throws IOException {
+        Certificates listed = Certificates.read(certificate);
+        Buffer keyPem = readKey();
+        Certificates chain = listed.chainOf(ownerOf(keyPem, listed));
+        return new TlsSettings(
+                this,
+                pairOf(keyPem, chain),
+                chain,
+                authority.isPresent() ? Certificates.read(authority.get()) : listed);
     }
 
-    private PemKeyCertOptions keyCertificate() throws IOException {
-        requireCertificates(certificate);
-        byte[] keyBytes = TextFile.readBytes(key);
-        var keyText = new String(keyBytes, StandardCharsets.UTF_8);
-        if (!keyText.contains("-----BEGIN PRIVATE KEY-----")
-                && !keyText.contains("-----BEGIN RSA PRIVATE KEY-----")
-                && !keyText.contains("-----BEGIN EC PRIVATE KEY-----")) {
+    private Buffer readKey() throws IOException {
+        byte[] bytes = TextFile.readBytes(key);
+        var text = new String(bytes, StandardCharsets.ISO_8859_1);
+        if (text.contains("ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED")) {
+            throw new IOException(
+                    key
+                            + ": expected an unencrypted private key, found an encrypted one;"
+                            + " decrypt it with 'openssl pkey'");
+        }
+        if (!KEY.matcher(text).find()) {
             throw new IOException(
                     key + ": expected an unencrypted private key in PEM format, found none");
         }
-        return new PemKeyCertOptions()
-                .setCertValue(Buffer.buffer(TextFile.readBytes(certificate)))
-                .setKeyValue(Buffer.buffer(keyBytes));
+        return Buffer.buffer(bytes);
     }
 
-    private static PemTrustOptions trust(Path file) throws IOException {
-        requireCertificates(file);
-        return new PemTrustOptions().addCertValue(Buffer.buffer(TextFile.readBytes(file)));
-    }
-
-    private static void requireCertificates(Path file) throws IOException {
-        try {
-            var in = new ByteArrayInputStream(TextFile.readBytes(file));
-            if (CertificateFactory.getInstance("X.509").generateCertificates(in).isEmpty()) {
-                throw new IOException(file + ": expected certificates in PEM format, found none");
+    /** Vert.x accepts any key of the right type, so a mismatch would show only in handshakes. */
+    private X509Certificate ownerOf(Buffer keyPem, Certificates listed) throws IOException {
+        for (X509Certificate candidate : listed.all()) {
+            Optional<PrivateKey> parsed = parse(keyPem, candidate);
+            if (parsed.isPresent() && matches(parsed.get(), candidate)) {
+                return candidate;
             }
-        } catch (CertificateException unreadable) {
-            throw new IOException(
-                    file
-                            + ": expected certificates in PEM format, but cannot parse the file: "
-                            + unreadable.getMessage(),
-                    unreadable);
         }
+        throw new IOException(
+                "%s: this key does not match any certificate in %s; use the key that the certificate was issued for"
+                        .formatted(key, certificate));
+    }
+
+    /** Returns nothing if the certificate has another type of key. */
+    private Optional<PrivateKey> parse(Buffer keyPem, X509Certificate candidate)
+            throws IOException {
+        try {
+            // Vert.x is needed only to read files, and these options hold the contents.
+            var keys =
+                    (X509KeyManager)
+                            pairOf(keyPem, new Certificates(List.of(candidate)))
+                                    .getKeyManagerFactory(null)
+                                    .getKeyManagers()[0];
+            String type = candidate.getPublicKey().getAlgorithm();
+            return Optional.of(keys.getPrivateKey(keys.getServerAliases(type, null)[0]));
+        } catch (Exception unusable) {
+            if (String.valueOf(unusable.getMessage()).contains("algorithm does not match")) {
+                return Optional.empty();
+            }
+            throw new IOException(
+                    key
+                            + ": expected an RSA or EC private key, but this one is incomplete,"
+                            + " damaged or of another type",
+                    unusable);
+        }
+    }
+
+    private boolean matches(PrivateKey parsed, X509Certificate candidate) throws IOException {
+        if (parsed instanceof RSAKey rsa && rsa.getModulus().bitLength() < RSA_BITS_MIN) {
+            throw new IOException(
+                    "%s: this RSA key has %d bits, which is too short for TLS; create one with 2048"
+                            .formatted(key, rsa.getModulus().bitLength()));
+        }
+        Signature signature;
+        byte[] signed;
+        try {
+            signature =
+                    Signature.getInstance(
+                            parsed instanceof RSAKey ? "SHA256withRSA" : "SHA256withECDSA");
+            signature.initSign(parsed);
+            signed = signature.sign();
+        } catch (GeneralSecurityException unsupported) {
+            throw new IOException(
+                    "%s: cannot sign with this key (%s); use RSA, or the curve P-256, P-384 or P-521"
+                            .formatted(key, unsupported.getMessage()),
+                    unsupported);
+        }
+        try {
+            signature.initVerify(candidate.getPublicKey());
+            return signature.verify(signed);
+        } catch (GeneralSecurityException ofAnotherSize) {
+            return false;
+        }
+    }
+
+    private static PemKeyCertOptions pairOf(Buffer keyPem, Certificates chain) {
+        return new PemKeyCertOptions()
+                .setCertValue(Buffer.buffer(chain.toPem()))
+                .setKeyValue(keyPem);
     }
 }

@@ -1,9 +1,9 @@
 /**
- * Reads the certificate and key files of a node.
+ * Reads the certificate and key files of a node, and decides whom the node trusts.
  *
- * <p>{@link io.walrus.node.tls.TlsFiles} turns them into options for servers and for clients. It
- * blocks while it reads, so it is called on worker threads, at the start and when a file has
- * changed. It opens no connection and keeps no key.
+ * <p>{@link io.walrus.node.tls.TlsFiles} checks the files and turns them into {@link
+ * io.walrus.node.tls.TlsSettings}. It blocks while it reads, so it is called on worker threads, at
+ * the start and when a file has changed. It opens no connection.
  *
  * <p>This package is internal and can change in any release.
  */

@@ -15,8 +15,9 @@ final class TlsNegotiation {
     private static final int FAILURES_MAX = 2;
 
     private static final String CHECK_CERTIFICATES =
-            "Give both nodes the same certificate, or with --tls-ca, certificates from that"
-                    + " authority that name their Raft hosts";
+            "Each node's --tls-cert file must contain the other's certificate, so during a renewal"
+                    + " it needs both the old and the new one. With --tls-ca, both certificates must"
+                    + " be from that authority and name their Raft hosts";
 
     private final PortSecurity security;
     private final String address;
