@@ -3,23 +3,31 @@ package io.walrus.cli;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** The offsets that Kafka consumer groups have committed in a topic, by the name of the group. */
-record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
+/**
+ * The Kafka consumer groups that read a topic, in the order of their names.
+ *
+ * @param states the reply to KREADERS, which is empty if a coordinator runs an earlier release
+ */
+record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
 
     /** The topic in which nodes store the commits. TOPICS does not list it. */
     static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
@@ -28,15 +36,8 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
     private static final Set<ErrorCode> NOT_OFFERED =
             Set.of(ErrorCode.NO_COMMAND, ErrorCode.UNSUPPORTED, ErrorCode.FORBIDDEN);
 
-    /**
-     * One group's position in one partition.
-     *
-     * @param end the end offset of the partition; null if its leader did not report it
-     */
-    record Commit(int partition, long committed, @Nullable Long end) {
-        @Nullable Long lag() {
-            return end == null ? null : Math.max(0, end - committed);
-        }
+    static KafkaGroups none() {
+        return new KafkaGroups(List.of(), new JsonObject());
     }
 
     /**
@@ -51,29 +52,57 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
     /** Returns the groups of each topic, in the given order. */
     static List<KafkaGroups> of(
             ServerConnection connection, List<TopicPartitions> topics, Consumer<String> warnings) {
+        List<TopicPartitions> recent =
+                topics.stream().filter(TopicPartitions::supportsRecords).toList();
+        List<Reply.Err> failures = new ArrayList<>();
         Map<String, JsonObject> commits =
-                commitsOf(
+                askEach(connection, partitionsOf(recent), RecordCommand.Commits::new, failures);
+        // A coordinator that has just failed would make the command wait a second time.
+        Map<String, JsonObject> readers =
+                askEach(
                         connection,
-                        topics.stream()
-                                .filter(TopicPartitions::supportsRecords)
-                                .flatMap(topic -> topic.names().stream())
+                        recent.stream()
+                                .filter(topic -> commits.keySet().containsAll(topic.names()))
+                                .map(KafkaGroups::nameOf)
                                 .toList(),
-                        warnings);
-        Map<String, OffsetRange> ranges =
-                TopicStates.offsets(connection, List.copyOf(commits.keySet()));
-        return topics.stream().map(topic -> of(topic, commits, ranges)).toList();
+                        RecordCommand.KafkaReaders::new,
+                        failures);
+        if (!failures.isEmpty()) {
+            warnings.accept(
+                    "warning: Kafka consumer groups may be missing from this output: "
+                            + failures.get(0).message());
+        }
+        Map<String, ReadableEntries> entries =
+                entriesOf(
+                        connection,
+                        partitionsOf(
+                                recent.stream()
+                                        .filter(one -> !namesIn(one, commits, readers).isEmpty())
+                                        .toList()));
+        return topics.stream().map(topic -> of(topic, commits, readers, entries)).toList();
     }
 
-    private static Map<String, JsonObject> commitsOf(
-            ServerConnection connection, List<String> partitions, Consumer<String> warnings) {
-        Map<String, JsonObject> commits = new LinkedHashMap<>();
-        List<Reply.Err> failures = new ArrayList<>();
+    private static List<String> partitionsOf(List<TopicPartitions> topics) {
+        return topics.stream().flatMap(topic -> topic.names().stream()).toList();
+    }
+
+    private static String nameOf(TopicPartitions topic) {
+        return Partition.of(topic.name()).topic();
+    }
+
+    /** Returns the replies by name, without the requests that failed. */
+    private static Map<String, JsonObject> askEach(
+            ServerConnection connection,
+            List<String> names,
+            Function<String, Command> request,
+            List<Reply.Err> failures) {
+        Map<String, JsonObject> replies = new HashMap<>();
         TopicStates.pipelined(
-                partitions,
+                names,
                 name ->
                         connection
                                 .client()
-                                .send(new RecordCommand.Commits(name))
+                                .send(request.apply(name))
                                 .otherwise(
                                         failure ->
                                                 new Reply.Err(
@@ -81,39 +110,70 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
                                                         String.valueOf(failure.getMessage()))),
                 (name, reply) -> {
                     if (reply instanceof Reply.Json json) {
-                        commits.put(name, StateTable.parse(json));
+                        replies.put(name, StateTable.parse(json));
                     } else if (reply instanceof Reply.Err err
                             && !NOT_OFFERED.contains(err.code())) {
                         failures.add(err);
                     }
                 });
-        if (!failures.isEmpty()) {
-            warnings.accept(
-                    "warning: Kafka consumer groups may be missing from this output: "
-                            + failures.get(0).message());
+        return replies;
+    }
+
+    private static Set<String> namesIn(
+            TopicPartitions topic,
+            Map<String, JsonObject> commits,
+            Map<String, JsonObject> readers) {
+        var names =
+                new TreeSet<>(readers.getOrDefault(nameOf(topic), new JsonObject()).fieldNames());
+        for (String partition : topic.names()) {
+            names.addAll(commits.getOrDefault(partition, new JsonObject()).fieldNames());
         }
-        commits.values().removeIf(JsonObject::isEmpty);
-        return commits;
+        return names;
+    }
+
+    /** Omits the partitions whose leader does not answer. */
+    private static Map<String, ReadableEntries> entriesOf(
+            ServerConnection connection, List<String> partitions) {
+        Map<String, JsonObject> states =
+                askEach(connection, partitions, Command.State::new, new ArrayList<>());
+        Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions);
+        Map<String, ReadableEntries> entries = new HashMap<>();
+        states.forEach(
+                (name, state) -> {
+                    OffsetRange range = ranges.get(name);
+                    if (range != null) {
+                        entries.put(
+                                name,
+                                TopicStates.readable(state, TopicStates.start(state))
+                                        .withOffsets(range.start(), range.end()));
+                    }
+                });
+        return entries;
     }
 
     private static KafkaGroups of(
             TopicPartitions topic,
             Map<String, JsonObject> commits,
-            Map<String, OffsetRange> ranges) {
-        Map<String, List<Commit>> groups = new TreeMap<>();
-        for (String name : topic.names()) {
-            JsonObject offsets = commits.getOrDefault(name, new JsonObject());
-            OffsetRange range = ranges.get(name);
-            for (String group : offsets.fieldNames()) {
-                groups.computeIfAbsent(group, first -> new ArrayList<>())
-                        .add(
-                                new Commit(
-                                        Partition.of(name).index(),
-                                        offsets.getLong(group),
-                                        range == null ? null : range.end()));
+            Map<String, JsonObject> readers,
+            Map<String, ReadableEntries> entries) {
+        var groups = new ArrayList<KafkaLag>();
+        for (String group : namesIn(topic, commits, readers)) {
+            var positions = new ArrayList<KafkaLag.Position>();
+            for (String name : topic.names()) {
+                JsonObject offsets = commits.get(name);
+                Long committed = offsets == null ? null : offsets.getLong(group);
+                // The lag is unknown if the coordinator did not say whether there is a commit.
+                positions.add(
+                        KafkaLag.Position.of(
+                                Partition.of(name).index(),
+                                committed == null
+                                        ? OptionalLong.empty()
+                                        : OptionalLong.of(committed),
+                                Optional.ofNullable(offsets == null ? null : entries.get(name))));
             }
+            groups.add(new KafkaLag(group, topic.name(), positions));
         }
-        return new KafkaGroups(topic.name(), groups);
+        return new KafkaGroups(groups, readers.getOrDefault(nameOf(topic), new JsonObject()));
     }
 
     boolean isEmpty() {
@@ -132,57 +192,46 @@ record KafkaGroups(String topic, Map<String, List<Commit>> groups) {
                         .numbers("COMMITTED")
                         .numbers("END")
                         .numbers("LAG");
-        topics.forEach(topic -> topic.addRows(table, showsTopic));
+        topics.forEach(topic -> topic.groups.forEach(group -> addRows(table, group, showsTopic)));
         return table.text();
     }
 
-    private void addRows(TextTable table, boolean showsTopic) {
-        groups.forEach(
-                (group, commits) -> {
-                    // Kafka allows any character in the name of a group.
-                    String shown = group.replaceAll("\\p{Cc}", "?");
-                    for (Commit at : commits) {
-                        table.row(
-                                Stream.of(
-                                                topic,
-                                                shown,
-                                                at.partition(),
-                                                at.committed(),
-                                                Objects.toString(at.end(), "-"),
-                                                Objects.toString(at.lag(), "-"))
-                                        .skip(showsTopic ? 0 : 1)
-                                        .toArray());
-                    }
-                });
+    private static void addRows(TextTable table, KafkaLag group, boolean showsTopic) {
+        // Kafka allows any character in the name of a group.
+        String shown = group.group().replaceAll("\\p{Cc}", "?");
+        for (KafkaLag.Position at : group.positions()) {
+            table.row(
+                    Stream.of(
+                                    group.topic(),
+                                    shown,
+                                    at.partition(),
+                                    cell(at.committed()),
+                                    cell(at.end()),
+                                    cell(at.lag()))
+                            .skip(showsTopic ? 0 : 1)
+                            .toArray());
+        }
     }
 
+    private static String cell(OptionalLong number) {
+        return number.isPresent() ? Long.toString(number.getAsLong()) : "-";
+    }
+
+    /** An unknown number is null. */
     JsonArray json() {
         var all = new JsonArray();
-        groups.forEach(
-                (group, commits) -> {
-                    var offsets = new JsonArray();
-                    commits.forEach(
-                            at ->
-                                    offsets.add(
-                                            new JsonObject()
-                                                    .put("partition", at.partition())
-                                                    .put("committed", at.committed())
-                                                    .put("end", at.end())
-                                                    .put("lag", at.lag())));
-                    List<Long> lags =
-                            commits.stream().map(Commit::lag).filter(Objects::nonNull).toList();
-                    Long lag =
-                            lags.size() < commits.size()
-                                    ? null
-                                    : lags.stream().mapToLong(Long::longValue).sum();
-                    all.add(
-                            new JsonObject()
-                                    .put("topic", topic)
-                                    .put("group", group)
-                                    .put("protocol", "kafka")
-                                    .put("lag", lag)
-                                    .put("offsets", offsets));
-                });
+        for (KafkaLag group : groups) {
+            JsonObject json =
+                    withNulls(new JsonObject(group.toMap()), "lag").put("protocol", "kafka");
+            json.getJsonArray("offsets")
+                    .forEach(row -> withNulls((JsonObject) row, "committed", "end", "lag"));
+            all.add(json.mergeIn(states.getJsonObject(group.group(), new JsonObject())));
+        }
         return all;
+    }
+
+    private static JsonObject withNulls(JsonObject json, String... keys) {
+        Stream.of(keys).filter(key -> !json.containsKey(key)).forEach(json::putNull);
+        return json;
     }
 }

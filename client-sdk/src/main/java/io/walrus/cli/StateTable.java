@@ -39,7 +39,7 @@ final class StateTable {
         KafkaGroups kafka =
                 isDetailed
                         ? KafkaGroups.of(connection, partitions, root::note)
-                        : new KafkaGroups(topic, Map.of());
+                        : KafkaGroups.none();
         if (format == OutputFormat.JSON) {
             JsonObject json = partitions.state();
             if (partitions.isSeveral()) {

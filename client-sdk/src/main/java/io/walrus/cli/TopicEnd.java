@@ -62,12 +62,7 @@ record TopicEnd(Place place, JsonObject state) {
 
     /** How many entries lie behind a place and can still be read. */
     long entriesFrom(Place from) {
-        Place at = from.compareTo(start()) >= 0 ? from : start();
-        long entries = place.offset() - at.offset();
-        for (int segment = at.segment(); segment < place.segment(); segment++) {
-            entries += count(segment);
-        }
-        return Math.max(0, entries);
+        return TopicStates.readable(state, place).lagAt(from.segment(), from.offset());
     }
 
     /** How many entries behind a place were removed, as far as the server remembers. */

@@ -8,6 +8,7 @@ import io.walrus.client.OffsetRange;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -167,6 +168,30 @@ final class TopicStates {
         return start == null
                 ? new Place(state.getInteger("first_segment", 1), 0)
                 : new Place(start.getInteger("segment"), start.getLong("offset"));
+    }
+
+    /**
+     * The entries in the sealed segments and before a place in the open one. A segment that is
+     * still sealing counts as empty.
+     */
+    static ReadableEntries readable(JsonObject state, Place end) {
+        Place start = start(state);
+        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
+        JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
+        int last = Math.max(end.segment(), state.getInteger("current_segment", 1));
+        var segments = new ArrayList<ReadableEntries.Segment>();
+        for (int number = start.segment(); number <= last; number++) {
+            long count =
+                    counts.getLong(
+                            Integer.toString(number), number == end.segment() ? end.offset() : 0);
+            segments.add(
+                    new ReadableEntries.Segment(
+                            number,
+                            number == start.segment() ? start.offset() : 0,
+                            count,
+                            givenUp.contains(number)));
+        }
+        return new ReadableEntries(state.getLong("start_offset", 0L), segments);
     }
 
     /** How many entries were trimmed from the segments that still exist. */

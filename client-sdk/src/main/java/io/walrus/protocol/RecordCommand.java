@@ -127,10 +127,27 @@ public sealed interface RecordCommand extends Command.OnRecords {
 
     /**
      * Lists the Kafka consumer groups in one partition of the internal offsets topic, with the
-     * topics in which they have committed offsets. Only nodes may send it.
+     * topics that they read. Only nodes may send it.
      */
     record KafkaGroups(String topic) implements RecordCommand {
         public KafkaGroups {
+            TopicName.check(topic);
+        }
+    }
+
+    /** Describes one of the groups that {@link KafkaGroups} lists. Only nodes may send it. */
+    record KafkaGroup(String topic, String group) implements RecordCommand {
+        public KafkaGroup {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Returns a JSON object with the state of each Kafka consumer group that subscribes to a topic
+     * or has committed offsets in it.
+     */
+    record KafkaReaders(String topic) implements RecordCommand {
+        public KafkaReaders {
             TopicName.check(topic);
         }
     }

@@ -143,6 +143,28 @@ final class RecordVerbs {
                     in -> new RecordCommand.KafkaGroups(in.name()),
                     (groups, out) -> {});
 
+    static final VerbRow<RecordCommand.KafkaReaders> KREADERS =
+            new VerbRow<>(
+                    RecordCommand.KafkaReaders.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "KREADERS <topic>",
+                    in -> new RecordCommand.KafkaReaders(in.name()),
+                    (readers, out) -> {});
+
+    static final VerbRow<RecordCommand.KafkaGroup> KGROUP =
+            new VerbRow<>(
+                    RecordCommand.KafkaGroup.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KGROUP <topic> <payload>",
+                    in -> new RecordCommand.KafkaGroup(in.name(), in.payload().toString()),
+                    (group, out) -> out.word(group.group()));
+
     static final VerbRow<RecordCommand.Producers> PRODS =
             new VerbRow<>(
                     RecordCommand.Producers.class,

@@ -436,7 +436,9 @@ public enum Verb {
     LOAD(BackupVerbs.LOAD),
     MISSING(LossVerbs.MISSING),
     GIVEUP(LossVerbs.GIVEUP),
-    DIGEST(BackupVerbs.DIGEST);
+    DIGEST(BackupVerbs.DIGEST),
+    KREADERS(RecordVerbs.KREADERS),
+    KGROUP(RecordVerbs.KGROUP);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -230,6 +230,9 @@ class RoundTripTest {
                                                 List.of(Buffer.buffer("a b"), Buffer.buffer()))),
                 topic.map(RecordCommand.SharedCursor::new),
                 topic.map(RecordCommand.KafkaGroups::new),
+                topic.map(RecordCommand.KafkaReaders::new),
+                Combinators.combine(topic, Arbitraries.of("", "g", " größe & co\n"))
+                        .as(RecordCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
                 Combinators.combine(topic, small)
                         .as(

@@ -7,31 +7,30 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.access.AccessGate;
 import io.walrus.node.commit.CommittedOffset;
+import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.console.ConsoleVerticle;
-import io.walrus.node.console.EntrySource;
+import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.EventLog;
 import io.walrus.node.observe.HttpReports;
-import io.walrus.node.observe.KafkaGroupLags;
 import io.walrus.node.observe.MetricsFanOut;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
+import io.walrus.node.observe.ReaderLags;
 import io.walrus.node.routing.DataPlane;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -88,9 +87,12 @@ final class NodeConsole {
         return status;
     }
 
-    KafkaGroupLags kafkaLags() {
-        return new KafkaGroupLags(
-                this::committedOffsets, (command, answer) -> route(command, () -> true, answer));
+    ReaderLags lags() {
+        return new ReaderLags(
+                status,
+                this::committedOffsets,
+                this::kafkaGroups,
+                (command, answer) -> route(command, () -> true, answer));
     }
 
     /** For STATE and METRICS, which are there without a console too. */
@@ -133,10 +135,9 @@ final class NodeConsole {
                 new ConsoleVerticle(
                         options.console(),
                         options.httpTls() ? tls : null,
-                        new HttpReports(
-                                status, metrics, events, kafkaLags(), System::currentTimeMillis),
+                        new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
                         new RoutedSource(),
-                        token -> wiring.access().maySeeAll(token),
+                        wiring::access,
                         status.httpConnections(),
                         new MemoryBudget(options.memoryBytes() / 16));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)
@@ -190,14 +191,7 @@ final class NodeConsole {
                                         StartFailure.portAdvice("http", cause))));
     }
 
-    private final class RoutedSource implements EntrySource {
-        @Override
-        public Optional<Reply> refusal(String token, RecordCommand.Read command) {
-            var gate = new AccessGate(wiring::access);
-            gate.introduce(token);
-            return gate.refusal(command);
-        }
-
+    private final class RoutedSource implements ClusterQuery.Router {
         @Override
         public void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
             route(command, isWanted, answer);
@@ -216,6 +210,12 @@ final class NodeConsole {
         return wiring.dataPlane()
                 .map(plane -> plane.committedOffsets().coordinatedHere())
                 .orElse(List.of());
+    }
+
+    private CompletionStage<List<KafkaGroup>> kafkaGroups() {
+        return wiring.dataPlane()
+                .map(plane -> plane.committedOffsets().groupsHere())
+                .orElseGet(() -> CompletableFuture.completedStage(List.of()));
     }
 
     private void route(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {

@@ -64,7 +64,7 @@ public final class NodeMeters implements MeterBinder {
                     var metrics =
                             new RegistryMetrics(
                                     console.status(),
-                                    console.kafkaLags(),
+                                    console.lags(),
                                     console.fanOut(),
                                     registry,
                                     tags,

@@ -12,16 +12,23 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.net.URLEncoder;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The API behind the console, asked on a node that leads nothing. */
 final class ClusterApiTest {
@@ -98,7 +105,14 @@ final class ClusterApiTest {
     @Test
     void groupsAreSummedOverTheirCoordinators() {
         assertThat(cluster.get("/api/v1/groups").body()).isEqualTo("[]");
-        assertThat(rows("groups", "topic", "group", "waiting", "taken", "deadLetters"))
+        assertThat(
+                        rows(
+                                "groups?search=billing",
+                                "topic",
+                                "group",
+                                "waiting",
+                                "taken",
+                                "deadLetters"))
                 .containsExactly("orders billing 120 3 2");
         assertThat(rows("group?topic=orders&group=billing", "partition", "waiting", "deadLetters"))
                 .containsExactly("0 0 0", "1 120 0", "2 0 2");
@@ -109,12 +123,122 @@ final class ClusterApiTest {
     void kafkaGroupsHaveTheirLagInEachPartition() {
         String name = URLEncoder.encode(ConsoleCluster.KAFKA_GROUP, UTF_8);
 
-        assertThat(rows("kafka-groups", "group", "topic", "lag"))
+        assertThat(rows("kafka-groups?topic=orders", "group", "topic", "lag"))
                 .containsExactly(ConsoleCluster.KAFKA_GROUP + " orders 23");
         assertThat(rows("kafka-group?group=" + name, "partition", "committed", "lag"))
-                .containsExactly("0 null null", "1 100 20", "2 2 3");
+                .containsExactly("0 null 0", "1 100 20", "2 2 3");
         assertThat(rows("kafka-groups?topic=samples", "group")).isEmpty();
         assertThat(cluster.ask("KGROUPS __group.0.kafka-offsets")).startsWith("ERR FORBIDDEN");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    void kafkaGroupThatNeverCommittedHasMembersAndLag(String protocol) {
+        String topic = "stuck-" + protocol;
+        cluster.run(
+                "PARTS " + topic + " 2",
+                "PUT " + topic + "@0 a",
+                "PUT " + topic + "@1 b",
+                "PUT " + topic + "@1 c");
+        try (var consumer = cluster.subscribe(topic, protocol)) {
+            await().pollInSameThread()
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(20));
+                                return consumer.assignment().size() == 2;
+                            });
+
+            await().untilAsserted(
+                            () ->
+                                    assertThat(
+                                                    rows(
+                                                            "kafka-groups?topic=" + topic,
+                                                            "lag",
+                                                            "state",
+                                                            "protocol",
+                                                            "memberCount"))
+                                            .containsExactly("3 Stable " + protocol + " 1"));
+            assertThat(
+                            fields(
+                                    cluster.page("kafka-group?group=" + topic)
+                                            .getJsonArray("members"),
+                                    "clientId",
+                                    "assignment"))
+                    .containsExactly("reader {\"" + topic + "\":[0,1]}");
+            assertThat(cluster.ask("KREADERS " + topic))
+                    .contains("\"" + topic + "\":{\"state\":\"Stable\"");
+            assertThat(cluster.ask("KREADERS samples")).isEqualTo("{}");
+        }
+    }
+
+    @Test
+    void everyKindOfReaderIgnoresTrimmedEntries() {
+        cluster.run("REGISTER trimmed");
+        cluster.append("trimmed", Collections.nCopies(10, TopicRecord.of("k", "v")));
+        cluster.run("COMMIT trimmed named 1 1", "GROUPSET trimmed workers 1 0 5 trimmed-dead");
+        cluster.commit("late", Map.of(new TopicPartition("trimmed", 0), new OffsetAndMetadata(1)));
+        cluster.run("TRIM trimmed 6");
+
+        await().untilAsserted(
+                        () -> {
+                            assertThat(rows("cursors?topic=trimmed", "lag"))
+                                    .containsExactly("4", "4");
+                            assertThat(rows("groups?topic=trimmed", "waiting"))
+                                    .containsExactly("4");
+                            assertThat(rows("kafka-groups?topic=trimmed", "lag"))
+                                    .containsExactly("4");
+                        });
+    }
+
+    @Test
+    void groupShowsWhenItsWorkersWereLastSeen() {
+        assertThat(rows("group?topic=orders&group=billing", "lastTakeMillis", "lastAckMillis"))
+                .satisfiesExactly(
+                        idle -> assertThat(idle).isEqualTo("null null"),
+                        idle -> assertThat(idle).isEqualTo("null null"),
+                        asked -> assertThat(asked).matches("\\d+ null"));
+        assertThat(cluster.ask("GROUP orders billing")).contains("last_take_millis");
+    }
+
+    @Test
+    void searchOfAllPartitionsFindsEveryMatchOnce() {
+        cluster.run("PARTS spread 70");
+        var expected = new ArrayList<String>();
+        for (int partition : List.of(0, 5, 63, 69)) {
+            cluster.append(
+                    "spread@" + partition,
+                    IntStream.range(0, 90)
+                            .mapToObj(i -> TopicRecord.of("k", i % 3 == 0 ? "needle" : "hay"))
+                            .toList());
+            IntStream.range(0, 30).forEach(i -> expected.add(partition + " " + 3 * i));
+        }
+        // One page examines only a part of this partition.
+        cluster.append("spread@5", Collections.nCopies(40_000, TopicRecord.of("k", "hay")));
+        var found = new ArrayList<String>();
+        long scanned = 0;
+
+        for (String next = "0"; next != null; ) {
+            JsonObject page = cluster.page("search?topic=spread&search=NEEDLE&next=" + next);
+            assertThat(page.getJsonArray("entries")).hasSizeLessThanOrEqualTo(50);
+            found.addAll(fields(page.getJsonArray("entries"), "partition", "topicOffset"));
+            scanned += page.getLong("scanned");
+            next = page.getString("next");
+        }
+
+        assertThat(found).containsExactlyInAnyOrderElementsOf(expected);
+        assertThat(scanned).isEqualTo(40_360);
+    }
+
+    @Test
+    void allPartitionsAreMergedNewestFirst() {
+        assertThat(
+                        fields(
+                                cluster.page("search?topic=orders").getJsonArray("entries"),
+                                "partition",
+                                "topicOffset"))
+                .hasSize(50)
+                .contains("2 4", "2 0", "1 119", "1 75")
+                .endsWith("1 75");
     }
 
     @Test
@@ -234,6 +358,8 @@ final class ClusterApiTest {
         assertThat(refusal("entries?topic=orders&partition=3")).contains("from 0 to 2, got 3");
         assertThat(refusal("entries?topic=orders&from=1&before=2")).contains("got before and from");
         assertThat(refusal("entries?topic=orders&segment=99")).contains("has only segments 1 to");
+        assertThat(refusal("search?topic=orders&next=4")).startsWith("400 next: expected");
+        assertThat(refusal("search?topic=orders&next=1_1-5")).startsWith("400 next: expected");
         assertThat(refusal("nothing")).startsWith("404 not found");
     }
 

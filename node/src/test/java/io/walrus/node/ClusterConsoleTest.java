@@ -10,6 +10,7 @@ import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -138,6 +139,39 @@ final class ClusterConsoleTest {
     }
 
     @Test
+    void kafkaGroupShowsItsMembersAndTheirPartitions() {
+        cluster.run("PARTS assigned 3");
+        try (var consumer = cluster.subscribe("assigned", "classic")) {
+            await().pollInSameThread()
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(20));
+                                return !consumer.assignment().isEmpty();
+                            });
+
+            open("/kafka-group?group=assigned");
+
+            page.awaitText("#figures", "Stable", "1", "member", "classic", "range");
+            page.awaitText("#members", "reader", "127.0.0.1", "assigned: 0–2");
+            page.awaitText("#list", "assigned@2", "none", "reader");
+        }
+    }
+
+    @Test
+    void searchCoversAllPartitionsUnlessOneIsSelected() {
+        open("/topics/orders");
+        page.awaitText("#range", "Showing 50 entries from the topic's 3 partitions");
+        page.press("/");
+        page.type("\"order\":4}");
+        page.press("Enter");
+        page.awaitText("#range", "Found 2 matches in all 125 entries");
+
+        choose("#partition", "2");
+
+        page.awaitText("#range", "Found 1 match in all 5 entries");
+    }
+
+    @Test
     void payloadsAreShownExactlyAndOnlyAsText() {
         open("/topics/samples");
         page.awaitText(
@@ -241,6 +275,7 @@ final class ClusterConsoleTest {
                 "#view",
                 "This page is incomplete.",
                 "Cannot fetch the end of x-single",
+                "node " + stopped + ", which is down",
                 "x-single\t≥ 1",
                 "x-steady\t1\t");
         page.pressEnterOn("#list a");

@@ -261,7 +261,10 @@ class CommandLinePartitionsTest {
         }
 
         String[] table = {
-            "KAFKA-GROUP PARTITION COMMITTED END LAG", "shipping 0 2 2 0", "shipping 2 1 2 1"
+            "KAFKA-GROUP PARTITION COMMITTED END LAG",
+            "shipping 0 2 2 0",
+            "shipping 1 - 2 2",
+            "shipping 2 1 2 1"
         };
         // Other nodes learn of a commit shortly after it is acknowledged.
         Awaitility.await()
@@ -274,7 +277,8 @@ class CommandLinePartitionsTest {
                                 .getJsonObject(0)
                                 .getMap())
                 .containsEntry("protocol", "kafka")
-                .containsEntry("lag", 1);
+                .containsEntry("lag", 3)
+                .containsEntry("state", "Empty");
         assertThat(run("cluster nodes").out())
                 .contains(WALRUS.kafkaBootstrapServers().split(",", -1));
         int partitions =

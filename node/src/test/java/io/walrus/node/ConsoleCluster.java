@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** Three nodes with sample data. Only node 1 has an HTTP port, and it leads nothing. */
 final class ConsoleCluster implements AutoCloseable {
@@ -73,7 +75,13 @@ final class ConsoleCluster implements AutoCloseable {
                             run("TAKE orders@2 billing 3 65536 3600000 0");
                             return ask("GROUP orders@2 billing").contains("\"dead_letters\":2");
                         });
-        commitKafkaOffsets();
+        commit(
+                KAFKA_GROUP,
+                Map.of(
+                        new TopicPartition("orders", 1),
+                        new OffsetAndMetadata(100),
+                        new TopicPartition("orders", 2),
+                        new OffsetAndMetadata(2)));
     }
 
     private static List<TopicRecord> orders(int from, int to) {
@@ -85,14 +93,31 @@ final class ConsoleCluster implements AutoCloseable {
                 .toList();
     }
 
-    private void commitKafkaOffsets() {
+    /** Returns a consumer that never commits, in a group that is named after its topic. */
+    KafkaConsumer<String, String> subscribe(String topic, String protocol) {
+        var consumer =
+                new KafkaConsumer<>(
+                        Map.<String, Object>of(
+                                "bootstrap.servers",
+                                nodes.node(2).kafkaBootstrapServers(),
+                                "group.id",
+                                topic,
+                                "group.protocol",
+                                protocol,
+                                "client.id",
+                                "reader",
+                                "enable.auto.commit",
+                                false),
+                        new StringDeserializer(),
+                        new StringDeserializer());
+        consumer.subscribe(List.of(topic));
+        return consumer;
+    }
+
+    void commit(String group, Map<TopicPartition, OffsetAndMetadata> offsets) {
         try (Admin admin =
                 Admin.create(Map.of("bootstrap.servers", nodes.node(2).kafkaBootstrapServers()))) {
-            admin.alterConsumerGroupOffsets(
-                            KAFKA_GROUP,
-                            Map.of(
-                                    new TopicPartition("orders", 1), new OffsetAndMetadata(100),
-                                    new TopicPartition("orders", 2), new OffsetAndMetadata(2)))
+            admin.alterConsumerGroupOffsets(group, offsets)
                     .all()
                     .toCompletionStage()
                     .toCompletableFuture()

@@ -52,8 +52,8 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing
-            node.console            : node.task node.observe protocol metadata
+            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing
+            node.console            : node.access node.task node.observe protocol metadata
             node.options            : text
             node.access             : protocol text
             node.task               : wal.time

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The partitions of the offsets topic that this node coordinates: those whose open segment it
@@ -68,6 +69,7 @@ public final class CommittedOffsets {
     private final LongSupplier clockNanos;
     private final Map<Integer, Term> terms = new ConcurrentHashMap<>();
     private final FailedLoads failedLoads;
+    private final KafkaGroupReports reports;
     private final Ticker ticker = new Ticker(this::tick);
     private volatile Consumer<OffsetsLog> whenLoaded = log -> {};
 
@@ -79,6 +81,7 @@ public final class CommittedOffsets {
             LongSupplier clockNanos) {
         this.self = self;
         this.failedLoads = new FailedLoads(self);
+        this.reports = new KafkaGroupReports(metadata::view);
         this.metadata = metadata;
         this.node = node;
         this.liveNodes = liveNodes;
@@ -147,6 +150,29 @@ public final class CommittedOffsets {
                 .flatMap(term -> term.loaded().stream())
                 .flatMap(log -> withoutDeleted(log.state().offsets()).stream())
                 .toList();
+    }
+
+    /** Returns where the Kafka listener supplies the members of the groups. */
+    public KafkaGroupReports reports() {
+        return reports;
+    }
+
+    /** Describes the groups in one partition of the offsets topic. Fails like {@link #log}. */
+    public CompletionStage<List<KafkaGroup>> groupsIn(int index) {
+        return log(index).thenCompose(reports::of);
+    }
+
+    /** Describes all groups that this node coordinates. Never fails. */
+    public CompletionStage<List<KafkaGroup>> groupsHere() {
+        return terms.values().stream()
+                .flatMap(term -> term.loaded().stream())
+                .map(reports::of)
+                .reduce(
+                        CompletableFuture.completedStage(List.of()),
+                        (some, more) ->
+                                some.thenCombine(
+                                        more,
+                                        (a, b) -> Stream.concat(a.stream(), b.stream()).toList()));
     }
 
     private List<CommittedOffset> withoutDeleted(List<CommittedOffset> offsets) {

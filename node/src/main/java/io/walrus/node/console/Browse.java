@@ -29,23 +29,19 @@ final class Browse {
     /** The most that is shown of one record. */
     static final int SHOWN_BYTES_MAX = ENTRY_BYTES_MAX + (1 + 2 * HEADERS_MAX) * FIELD_BYTES_MAX;
 
-    private static final String NOT_LOOPBACK =
-            "entries are served only if the HTTP port listens on a loopback address; use 'walrus tail', or a node whose --http-host is 127.0.0.1";
+    private final ClusterQuery.Router router;
 
-    private final ConsoleOptions options;
-    private final EntrySource source;
-
-    Browse(ConsoleOptions options, EntrySource source) {
-        this.options = options;
-        this.source = source;
+    Browse(ClusterQuery.Router router) {
+        this.router = router;
     }
 
     /**
      * @param topic the name of a partition, or of a topic that has only one
      */
-    void answer(String topic, String token, HttpAnswer answer) {
-        if (!options.isLoopback()) {
-            answer.problem(403, NOT_LOOPBACK);
+    void answer(String topic, Viewer viewer, HttpAnswer answer) {
+        Optional<String> refusal = viewer.entriesRefusal(Partition.of(topic).topic());
+        if (refusal.isPresent()) {
+            answer.problem(403, refusal.get());
             return;
         }
         OptionalLong segment = answer.number("segment", 1, Integer.MAX_VALUE);
@@ -62,22 +58,7 @@ final class Browse {
                         (int) segment.getAsLong(),
                         offset.getAsLong(),
                         READ_BYTES_MAX);
-        source.refusal(token, read)
-                .ifPresentOrElse(
-                        refused -> tell(topic, read, refused, answer),
-                        () ->
-                                source.ask(
-                                        read,
-                                        () -> true,
-                                        reply -> tell(topic, read, reply, answer)));
-    }
-
-    /** Returns why the entries of a partition may not be shown to the holder of a token. */
-    Optional<String> refusal(String storedName, String token) {
-        return options.isLoopback()
-                ? source.refusal(token, new RecordCommand.Read(storedName, 1, 0, 1))
-                        .map(ClusterQuery::reason)
-                : Optional.of(NOT_LOOPBACK);
+        router.ask(read, () -> true, reply -> tell(topic, read, reply, answer));
     }
 
     private static void tell(

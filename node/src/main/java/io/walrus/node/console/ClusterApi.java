@@ -33,7 +33,7 @@ final class ClusterApi {
 
     private static final String PATHS =
             "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
-                    + " kafka-group and entries";
+                    + " kafka-group, entries and search";
 
     /** Ends a request with an HTTP status and a message for the user. */
     private static final class RequestRefused extends RuntimeException {
@@ -51,17 +51,16 @@ final class ClusterApi {
     private final Context context;
     private final HttpReports reports;
     private final ClusterQuery.Factory queries;
-    private final Browse browse;
+
     private int running;
 
-    ClusterApi(Context context, HttpReports reports, ClusterQuery.Factory queries, Browse browse) {
+    ClusterApi(Context context, HttpReports reports, ClusterQuery.Factory queries) {
         this.context = context;
         this.reports = reports;
         this.queries = queries;
-        this.browse = browse;
     }
 
-    void answer(String path, MultiMap params, String token, HttpAnswer answer) {
+    void answer(String path, MultiMap params, Viewer viewer, HttpAnswer answer) {
         if (running >= REQUESTS_MAX) {
             answer.response().putHeader("Retry-After", "1");
             answer.problem(
@@ -70,8 +69,8 @@ final class ClusterApi {
         }
         running++;
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
-        ClusterQuery query = queries.start(worker);
-        var request = new Request(query, params, token);
+        ClusterQuery query = queries.start(worker, viewer);
+        var request = new Request(query, params, viewer);
         CompletionStage<String> text =
                 CompletableFuture.completedStage(path)
                         .thenComposeAsync(request::page, worker)
@@ -98,19 +97,17 @@ final class ClusterApi {
     private final class Request {
         private final ClusterQuery query;
         private final MultiMap params;
-        private final String token;
+        private final Viewer viewer;
 
-        Request(ClusterQuery query, MultiMap params, String token) {
+        Request(ClusterQuery query, MultiMap params, Viewer viewer) {
             this.query = query;
             this.params = params;
-            this.token = token;
+            this.viewer = viewer;
         }
 
         CompletionStage<ObjectNode> page(String path) {
             return switch (path) {
-                case "overview" ->
-                        CompletableFuture.completedStage(
-                                reports.overview(number("after", 0).orElse(0L)));
+                case "overview" -> CompletableFuture.completedStage(overview());
                 case "nodes" -> reports.nodes(query);
                 case "topics" -> reports.topicPages(query).topics(listing());
                 case "topic" -> reports.topicPages(query).topic(topic());
@@ -124,10 +121,18 @@ final class ClusterApi {
                 case "kafka-group" ->
                         reports.kafkaGroupPages(query).group(required("group"), listing());
                 case "entries" -> entries();
+                case "search" -> searchAll();
                 default ->
                         throw new RequestRefused(
                                 404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
             };
+        }
+
+        private ObjectNode overview() {
+            long after = number("after", 0).orElse(0L);
+            return viewer.seesAll()
+                    ? reports.overview(after)
+                    : reports.overview(after, viewer::sees);
         }
 
         private CompletionStage<ObjectNode> group() {
@@ -142,13 +147,36 @@ final class ClusterApi {
                                                     .formatted(topic.name(), topic.name())));
         }
 
+        private CompletionStage<ObjectNode> searchAll() {
+            TopicMetadata topic = topic();
+            requireRead(topic);
+            List<TopicMetadata> partitions = reports.partitionsOf(topic.name());
+            if (partitions.isEmpty()) {
+                throw unknownTopic();
+            }
+            var search = new TextSearch(search());
+            try {
+                return new TopicSearch(
+                                query,
+                                partitions,
+                                search,
+                                params.contains("next") ? required("next") : "0")
+                        .run();
+            } catch (IllegalArgumentException malformed) {
+                throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
+            }
+        }
+
+        private void requireRead(TopicMetadata topic) {
+            Optional<String> refusal = viewer.entriesRefusal(topic.topicName());
+            if (refusal.isPresent()) {
+                throw new RequestRefused(403, refusal.get());
+            }
+        }
+
         private CompletionStage<ObjectNode> entries() {
             TopicMetadata partition = partition();
-            browse.refusal(partition.name(), token)
-                    .ifPresent(
-                            reason -> {
-                                throw new RequestRefused(403, reason);
-                            });
+            requireRead(partition);
             var search = new TextSearch(search());
             List<String> starts =
                     Stream.of("before", "from", "time", "segment", "since")
@@ -189,7 +217,7 @@ final class ClusterApi {
             if (knownEnd.isEmpty()) {
                 query.extend();
             }
-            return new EntryScan(query, partition, search, origin, limit)
+            return new EntryScan(query, partition, search, origin, limit, 1)
                     .run()
                     .thenApply(
                             page ->
@@ -204,7 +232,7 @@ final class ClusterApi {
             Optional<Long> time = number("time", 0);
             if (time.isPresent()) {
                 return query.ask(partition, new Command.PlaceAt(partition.name(), time.get()))
-                        .thenApply(reply -> expect(Reply.Place.class, reply))
+                        .thenApply(reply -> expect(Reply.Place.class, partition, reply))
                         .thenCompose(place -> offsetOf(partition, place.segment(), place.offset()));
             }
             Optional<Long> segment = number("segment", 1);
@@ -222,17 +250,20 @@ final class ClusterApi {
             return query.ask(
                             partition,
                             new RecordCommand.OffsetOf(partition.name(), segment, offset))
-                    .thenApply(reply -> new JsonObject(expect(Reply.Json.class, reply).text()))
+                    .thenApply(
+                            reply ->
+                                    new JsonObject(
+                                            expect(Reply.Json.class, partition, reply).text()))
                     .thenApply(json -> Optional.of(json.getLong("offset")));
         }
 
-        private <R extends Reply> R expect(Class<R> type, Reply reply) {
+        private <R extends Reply> R expect(Class<R> type, TopicMetadata partition, Reply reply) {
             if (type.isInstance(reply)) {
                 return type.cast(reply);
             }
             throw new RequestRefused(
                     reply instanceof Reply.Err err ? Browse.statusOf(err.code()) : 503,
-                    "cannot find that place: " + ClusterQuery.reason(reply));
+                    "cannot find that place: " + query.cause(partition, reply));
         }
 
         private TopicMetadata partition() {
@@ -255,10 +286,17 @@ final class ClusterApi {
             String name = required("topic");
             return reports.find(name)
                     .filter(found -> found.topicName().equals(name) && !found.isInternal())
-                    .orElseThrow(
-                            () ->
-                                    new RequestRefused(
-                                            404, "unknown topic; it may have been deleted"));
+                    .filter(found -> viewer.sees(name))
+                    .orElseThrow(this::unknownTopic);
+        }
+
+        /** A token learns nothing about a topic that it may not see, not even that it exists. */
+        private RequestRefused unknownTopic() {
+            return new RequestRefused(
+                    404,
+                    viewer.seesAll()
+                            ? "unknown topic; it may have been deleted"
+                            : "unknown topic; it may have been deleted, or this token may not read it");
         }
 
         private Listing listing() {

@@ -3,7 +3,7 @@ package io.walrus.node.console;
 /**
  * Address and limits of the HTTP port.
  *
- * @param host address to listen on; beyond the loopback address no entry's bytes are shown
+ * @param host address to listen on; beyond the loopback address, entries are shown only for a token
  * @param port port to listen on; 0 picks a free one
  * @param connectionsMax open connections; one more is told so and closed
  * @param requestMillis a connection that brings no whole request for so long is closed, and one

@@ -5,12 +5,13 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.task.MemoryBudget;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Listens for HTTP: metrics, health, the API and the console page. Read-only.
@@ -33,16 +34,15 @@ public final class ConsoleVerticle extends VerticleBase {
     private final ConsoleOptions options;
     private final ServerSSLOptions tls;
     private final HttpReports reports;
-    private final EntrySource entries;
-    private final Predicate<String> mayLook;
+    private final ClusterQuery.Router router;
+    private final Supplier<AccessRules> rules;
     private final ConnectionCounts counts;
     private final MemoryBudget unsent;
     private HttpServer server;
 
     /**
      * @param tls how the port is secured; null: plain HTTP
-     * @param mayLook whether a request with that token, or without one, may read; called on the
-     *     event loop for each request
+     * @param rules returns the tokens that are in force
      * @param counts counts the connections
      * @param unsent limits the answers that clients have not read yet
      */
@@ -50,34 +50,34 @@ public final class ConsoleVerticle extends VerticleBase {
             ConsoleOptions options,
             ServerSSLOptions tls,
             HttpReports reports,
-            EntrySource entries,
-            Predicate<String> mayLook,
+            ClusterQuery.Router router,
+            Supplier<AccessRules> rules,
             ConnectionCounts counts,
             MemoryBudget unsent) {
         this.unsent = unsent;
-        this.mayLook = mayLook;
+        this.rules = rules;
         this.counts = counts;
         this.options = options;
         this.tls = tls;
         this.reports = reports;
-        this.entries = entries;
+        this.router = router;
     }
 
     @Override
     public Future<?> start() {
         var live = new LiveFeed(vertx, reports);
-        var browse = new Browse(options, entries);
-        var queries = new ClusterQuery.Factory(entries, QUERY_MILLIS);
+        var browse = new Browse(router);
+        ClusterQuery.Factory queries = reports.queries(router, QUERY_MILLIS);
         var requests =
                 new HttpRequests(
                         vertx,
                         options,
                         reports,
                         browse,
-                        new ClusterApi(context, reports, queries, browse),
+                        new ClusterApi(context, reports, queries),
                         live,
                         new Page(),
-                        mayLook);
+                        rules);
         vertx.setPeriodic(
                 SAMPLE_MILLIS,
                 tick -> {

@@ -8,6 +8,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.ClusterQuery;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -46,6 +47,8 @@ final class EntryScan {
     private final long origin;
     private final long limit;
     private final boolean isBackward;
+    private final int shares;
+    private final int readBytesMax;
     private final Deque<JsonObject> newestFirst = new ArrayDeque<>();
 
     /** The boundary between the examined offsets and the rest. */
@@ -58,13 +61,21 @@ final class EntryScan {
     private long shownBytes;
     private boolean hasFailed;
 
-    /** Scans the offsets between {@code origin} and {@code limit}, which may be the lower one. */
+    /**
+     * Scans the offsets between {@code origin} and {@code limit}, which may be the lower one.
+     *
+     * @param shares the number of scans that divide the limits of one page among them
+     */
     EntryScan(
             ClusterQuery query,
             TopicMetadata partition,
             TextSearch search,
             long origin,
-            long limit) {
+            long limit,
+            int shares) {
+        this.shares = shares;
+        this.readBytesMax =
+                Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, 4 * READ_BYTES_MAX / shares));
         this.query = query;
         this.partition = partition;
         this.search = search;
@@ -76,19 +87,33 @@ final class EntryScan {
 
     /** Completes with the entries, newest first, and the examined range {@code [from, to)}. */
     CompletionStage<ObjectNode> run() {
+        return collect().thenApply(matches -> page());
+    }
+
+    /** Completes with the entries, newest first. */
+    CompletionStage<Deque<JsonObject>> collect() {
         boolean isExhausted =
-                scannedEntries >= SCANNED_ENTRIES_MAX
-                        || (scannedBytes >= SCANNED_BYTES_MAX && position != origin);
+                scannedEntries >= SCANNED_ENTRIES_MAX / shares
+                        || (scannedBytes >= SCANNED_BYTES_MAX / shares && position != origin);
         if (position == limit || hasFailed || isFull() || isExhausted) {
-            return CompletableFuture.completedStage(page());
+            return CompletableFuture.completedStage(newestFirst);
         }
         return ask(new RecordCommand.Locate(partition.name(), isBackward ? position - 1 : position))
                 .thenCompose(this::readAround)
-                .thenComposeAsync(done -> run(), query.worker());
+                .thenComposeAsync(done -> collect(), query.worker());
+    }
+
+    /** Returns the boundary between the examined offsets and the rest. */
+    long position() {
+        return position;
+    }
+
+    long scannedEntries() {
+        return scannedEntries;
     }
 
     private boolean isFull() {
-        return newestFirst.size() == ENTRIES_MAX || shownBytes >= SHOWN_BYTES_MAX;
+        return newestFirst.size() == ENTRIES_MAX || shownBytes >= SHOWN_BYTES_MAX / shares;
     }
 
     private CompletionStage<Reply> ask(Command.OnTopic command) {
@@ -98,7 +123,7 @@ final class EntryScan {
     /** Reads the chunk that starts, or in a backward scan ends, with the located entry. */
     private CompletionStage<Void> readAround(Reply located) {
         if (!(located instanceof Reply.Place next)) {
-            fail(located);
+            fail(located, query.cause(partition, located));
             return CompletableFuture.completedStage(null);
         }
         if (partition.segment(next.segment()).filter(SegmentMetadata::isGivenUp).isPresent()) {
@@ -121,7 +146,7 @@ final class EntryScan {
                                     && err.code() == ErrorCode.GONE) {
                                 skipSegment(next, err);
                             } else {
-                                fail(reply);
+                                fail(reply, query.cause(partition, next.segment(), reply));
                             }
                         },
                         query.worker());
@@ -136,7 +161,7 @@ final class EntryScan {
             fail(new Reply.Err(ErrorCode.GONE, "the partition changed during the read; try again"));
         } else if (next >= entries.size()) {
             chunkEntries = (int) Math.max(1, Math.min(entries.size(), (next + 1) / 2));
-            readBytes = READ_BYTES_MAX;
+            readBytes = readBytesMax;
         } else {
             int step = isBackward ? -1 : 1;
             for (int i = (int) next;
@@ -153,12 +178,12 @@ final class EntryScan {
     private void planNextChunk(long entryBytes) {
         long wanted =
                 search.isEmpty() ? ENTRIES_MAX - newestFirst.size() : Command.BATCH_ENTRIES_MAX;
-        chunkEntries = (int) Math.max(1, Math.min(wanted, READ_BYTES_MAX * 3L / 4 / entryBytes));
+        chunkEntries = (int) Math.max(1, Math.min(wanted, readBytesMax * 3L / 4 / entryBytes));
         readBytes =
                 (int)
                         Math.max(
                                 READ_BYTES_MIN,
-                                Math.min(READ_BYTES_MAX, 2L * chunkEntries * entryBytes));
+                                Math.min(readBytesMax, 2L * chunkEntries * entryBytes));
     }
 
     private void examine(Buffer entry, long offsetInSegment) {
@@ -186,23 +211,30 @@ final class EntryScan {
             fail(lost);
             return;
         }
-        query.problem("Skipped segment %d: %s.".formatted(next.segment(), lost.message()));
+        query.problem(
+                "Skipped segment %d of %s: %s."
+                        .formatted(next.segment(), ClientTopics.nameOf(partition), lost.message()));
         position =
                 isBackward
                         ? Math.max(limit, position - 1 - next.offset())
                         : Math.min(limit, end.getAsLong());
     }
 
+    private void fail(Reply.Err error) {
+        fail(error, error.message());
+    }
+
     /** The deadline is one of a search's limits, and no problem once it has made progress. */
-    private void fail(Reply reply) {
+    private void fail(Reply reply, String cause) {
         hasFailed = true;
         boolean isLate = reply instanceof Reply.Err err && err.code() == ErrorCode.TIMED_OUT;
         if (!isLate || search.isEmpty() || position == origin) {
             query.problem(
-                    "Cannot read offset %d: %s."
+                    "Cannot read offset %d of %s: %s."
                             .formatted(
                                     isBackward ? position - 1 : position,
-                                    ClusterQuery.reason(reply)));
+                                    ClientTopics.nameOf(partition),
+                                    cause));
         }
     }
 

@@ -5,19 +5,21 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.NodeHealth;
 import io.walrus.node.task.MemoryBudget;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Answers HTTP requests. Event loop; reports that read the disk are made on a worker thread.
  *
  * <p>Only GET and HEAD. On a loopback address the Host header must name this machine, which
- * protects against DNS rebinding: a foreign web page cannot read the port under its own name.
+ * protects against DNS rebinding: a foreign web page cannot read the port under its own name. On
+ * other addresses, entries require a token, which such a page does not have.
  */
 final class HttpRequests {
 
@@ -31,7 +33,7 @@ final class HttpRequests {
     private final ClusterApi cluster;
     private final LiveFeed live;
     private final Page page;
-    private final Predicate<String> mayLook;
+    private final Supplier<AccessRules> rules;
 
     HttpRequests(
             Vertx vertx,
@@ -41,7 +43,7 @@ final class HttpRequests {
             ClusterApi cluster,
             LiveFeed live,
             Page page,
-            Predicate<String> mayLook) {
+            Supplier<AccessRules> rules) {
         this.vertx = vertx;
         this.options = options;
         this.reports = reports;
@@ -49,7 +51,7 @@ final class HttpRequests {
         this.cluster = cluster;
         this.live = live;
         this.page = page;
-        this.mayLook = mayLook;
+        this.rules = rules;
     }
 
     /**
@@ -78,11 +80,30 @@ final class HttpRequests {
             request.response().putHeader("Allow", "GET, HEAD");
             answer.problem(
                     405, "this port is read-only; expected GET or HEAD, got " + request.method());
-        } else if (!isOpen(request.path()) && !mayLook.test(ShownToken.of(request))) {
-            refuseWithoutToken(answer);
         } else {
-            route(request, answer);
+            Viewer viewer = Viewer.of(request, rules, options);
+            if (isAllowed(request.path(), viewer)) {
+                route(request, viewer, answer);
+            } else {
+                refuseWithoutToken(request, answer);
+            }
         }
+    }
+
+    /** The console's scripts and styles contain no data, and its sign-in form needs them. */
+    private boolean isAllowed(String path, Viewer viewer) {
+        return isOpen(path)
+                || (!Page.isView(path) && page.part(path).isPresent())
+                || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
+    }
+
+    /** Whether the answer covers only the topics that the token may see. */
+    private static boolean isFiltered(String path) {
+        return Page.isView(path)
+                || path.equals(API + "session")
+                || path.equals(API + "health")
+                || path.startsWith(API + "topics/")
+                || (path.startsWith(CLUSTER_API) && !path.equals(CLUSTER_API + "nodes"));
     }
 
     /** Health checks of Kubernetes and load balancers send no token. */
@@ -101,12 +122,28 @@ final class HttpRequests {
                         + " connections (httpConnectionsMax); close a console or try again");
     }
 
-    private static void refuseWithoutToken(HttpAnswer answer) {
-        answer.response().putHeader("WWW-Authenticate", ShownToken.CHALLENGE);
-        answer.problem(
-                401,
-                "this node requires a token that can read every topic; send it as 'Authorization:"
-                        + " Bearer TOKEN', or enter it as the password in your browser");
+    /** The body for a view is the page itself, which asks for a token and sends it from then on. */
+    private void refuseWithoutToken(HttpServerRequest request, HttpAnswer answer) {
+        String path = request.path();
+        boolean isForBrowser =
+                Page.isView(path)
+                        && String.valueOf(request.getHeader("Accept")).contains("text/html");
+        boolean isFromPage = request.headers().contains("X-Requested-With");
+        answer.response()
+                .putHeader(
+                        "WWW-Authenticate",
+                        isForBrowser || isFromPage
+                                ? ShownToken.PAGE_CHALLENGE
+                                : ShownToken.CHALLENGE);
+        if (isForBrowser) {
+            answer.response().setStatusCode(401);
+            file(path, answer);
+        } else {
+            answer.problem(
+                    401,
+                    "this path requires a token that can read %s; send it as 'Authorization: Bearer TOKEN', or enter it as the password in your browser"
+                            .formatted(isFiltered(path) ? "a topic" : "every topic"));
+        }
     }
 
     private boolean namesThisMachine(HttpServerRequest request) {
@@ -124,18 +161,15 @@ final class HttpRequests {
         return sign == '.' || '0' <= sign && sign <= '9';
     }
 
-    private void route(HttpServerRequest request, HttpAnswer answer) {
+    private void route(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
         String path = request.path();
         if (path.startsWith(CLUSTER_API)) {
             cluster.answer(
-                    path.substring(CLUSTER_API.length()),
-                    request.params(true),
-                    ShownToken.of(request),
-                    answer);
+                    path.substring(CLUSTER_API.length()), request.params(true), viewer, answer);
             return;
         }
         if (path.startsWith(API)) {
-            api(path.substring(API.length()), request, answer);
+            api(path.substring(API.length()), request, viewer, answer);
             return;
         }
         switch (path) {
@@ -173,7 +207,7 @@ final class HttpRequests {
         }
     }
 
-    private void api(String what, HttpServerRequest request, HttpAnswer answer) {
+    private void api(String what, HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
         switch (what) {
             case "node" -> json(reports::node, answer);
             case "cluster" -> json(reports::cluster, answer);
@@ -183,7 +217,8 @@ final class HttpRequests {
                     Future.fromCompletionStage(reports.cursors())
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "health" ->
-                    Future.fromCompletionStage(reports.verdict(), vertx.getOrCreateContext())
+                    Future.fromCompletionStage(
+                                    reports.verdict(viewer::sees), vertx.getOrCreateContext())
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "groups" ->
                     Future.fromCompletionStage(reports.groups())
@@ -199,15 +234,13 @@ final class HttpRequests {
                     onWorker(() -> reports.live(0))
                             .compose(Future::fromCompletionStage)
                             .onComplete(text -> answer.json(200, text), answer::failed);
-            case "live" -> {
-                String token = ShownToken.of(request);
-                live.add(request, answer, () -> mayLook.test(token));
-            }
-            default -> topic(what.split("/", -1), ShownToken.of(request), answer);
+            case "live" -> live.add(request, answer, viewer::seesAll);
+            case "session" -> answer.json(200, viewer.toJson().encode());
+            default -> topic(what.split("/", -1), viewer, answer);
         }
     }
 
-    private void topic(String[] words, String token, HttpAnswer answer) {
+    private void topic(String[] words, Viewer viewer, HttpAnswer answer) {
         boolean isEntries = words.length == 3 && words[2].equals("entries");
         if (!words[0].equals("topics") || words.length != 2 && !isEntries) {
             answer.problem(
@@ -218,7 +251,8 @@ final class HttpRequests {
             return;
         }
         String name = words[1].replace("%40", "@");
-        Optional<TopicMetadata> found = reports.find(name);
+        Optional<TopicMetadata> found =
+                reports.find(name).filter(topic -> viewer.sees(topic.topicName()));
         if (found.isEmpty()) {
             answer.problem(404, "unknown topic; /api/v1/topics lists all topics");
         } else if (!isEntries) {
@@ -229,7 +263,7 @@ final class HttpRequests {
                     "topic %s has %d partitions; select one, such as %s@0"
                             .formatted(name, found.get().partitions(), name));
         } else {
-            browse.answer(name, token, answer);
+            browse.answer(name, viewer, answer);
         }
     }
 

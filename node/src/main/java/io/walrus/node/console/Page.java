@@ -29,6 +29,7 @@ final class Page {
         "charts.js",
         "overview.js",
         "router.js",
+        "session.js",
         "lists.js",
         "topics.js",
         "groups.js",
@@ -56,8 +57,12 @@ final class Page {
         }
     }
 
+    static boolean isView(String path) {
+        return VIEWS.matcher(path).matches();
+    }
+
     Optional<Part> part(String path) {
-        return Optional.ofNullable(parts.get(VIEWS.matcher(path).matches() ? "/index.html" : path));
+        return Optional.ofNullable(parts.get(isView(path) ? "/index.html" : path));
     }
 
     private static Buffer read(String file) {

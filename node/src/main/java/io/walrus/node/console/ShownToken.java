@@ -6,13 +6,16 @@ import java.util.Base64;
 import java.util.Locale;
 
 /**
- * The token that a request shows: {@code Bearer TOKEN} from programs, or as the password of {@code
- * Basic}, which every browser asks its user for and then sends with the page's own requests too.
+ * The token that a request shows: {@code Bearer TOKEN} from programs and the console, or as the
+ * password of {@code Basic}.
  */
 final class ShownToken {
 
     /** Asks for either; the browser shows the text. */
     static final String CHALLENGE = "Basic realm=\"walrus: the password is a token\"";
+
+    /** Makes no browser open a dialog, so that the console can show its own form. */
+    static final String PAGE_CHALLENGE = "Bearer realm=\"walrus\"";
 
     private static final String BEARER = "bearer ";
     private static final String BASIC = "basic ";

@@ -7,10 +7,12 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 
 /**
  * Converts between places and topic offsets, which number the entries of a topic from 0 across its
@@ -49,6 +51,34 @@ public final class TopicOffsets {
         return segment.state() == SegmentState.OPEN || offset < segment.count().orElse(0)
                 ? Optional.of(new CursorPosition(segment.number(), offset))
                 : Optional.empty();
+    }
+
+    /**
+     * The entries from which the lag of a partition's readers is computed.
+     *
+     * @param unsealed returns the entry count of a segment that is open or sealing
+     */
+    public static ReadableEntries readable(
+            TopicMetadata topic, ToLongFunction<SegmentMetadata> unsealed) {
+        CursorPosition start = topic.beginning();
+        return new ReadableEntries(
+                topic.startOffset(),
+                topic.segments().stream()
+                        .filter(segment -> segment.number() >= start.segment())
+                        .map(
+                                segment ->
+                                        new ReadableEntries.Segment(
+                                                segment.number(),
+                                                segment.number() == start.segment()
+                                                        ? start.offset()
+                                                        : 0,
+                                                segment.count()
+                                                        .orElseGet(
+                                                                () ->
+                                                                        unsealed.applyAsLong(
+                                                                                segment)),
+                                                segment.isGivenUp()))
+                        .toList());
     }
 
     /** The segment whose seal the later offsets are waiting for, if any. */

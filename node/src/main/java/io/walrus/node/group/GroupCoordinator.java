@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out the requests about one group, as long as this node leads the open segment of the
@@ -27,6 +28,8 @@ import java.util.function.Supplier;
  */
 final class GroupCoordinator {
 
+    private static final long NEVER = Long.MIN_VALUE;
+
     private final GroupOfTopic group;
     private final StoredState store;
     private final Supplier<ClusterMetadata> view;
@@ -36,6 +39,8 @@ final class GroupCoordinator {
     private final TakeQueue takes;
     private final Redrive redrive;
     private volatile Runnable whenMoved = () -> {};
+    private volatile long lastTakeMillis = NEVER;
+    private volatile long lastAckMillis = NEVER;
 
     GroupCoordinator(
             GroupOfTopic group,
@@ -81,10 +86,10 @@ final class GroupCoordinator {
     /** Completes with the reply to any request but that for the group's state. */
     CompletionStage<Reply> answer(GroupCommand command, BooleanSupplier isConnected) {
         if (command instanceof GroupCommand.Take take) {
-            return takes.take(take, false, isConnected).thenApply(GroupCoordinator::taken);
+            return take(take, false, isConnected);
         }
         if (command instanceof GroupCommand.TakeRecords records) {
-            return takes.take(records.take(), true, isConnected).thenApply(GroupCoordinator::taken);
+            return take(records.take(), true, isConnected);
         }
         if (command instanceof GroupCommand.Acknowledge ack) {
             return acknowledge(ack.receipts()).thenApply(stored -> Reply.ok());
@@ -106,6 +111,26 @@ final class GroupCoordinator {
         return redrive.run()
                 .thenApply(
                         count -> new Reply.Json(new JsonObject().put("returned", count).encode()));
+    }
+
+    /** How long ago a worker asked for entries, or null if none has asked this coordinator. */
+    @Nullable Long sinceTakeMillis() {
+        return since(lastTakeMillis);
+    }
+
+    /** Likewise, how long ago a worker acknowledged entries. */
+    @Nullable Long sinceAckMillis() {
+        return since(lastAckMillis);
+    }
+
+    private @Nullable Long since(long millis) {
+        return millis == NEVER ? null : clock.millis() - millis;
+    }
+
+    private CompletionStage<Reply> take(
+            GroupCommand.Take take, boolean asRecords, BooleanSupplier isConnected) {
+        lastTakeMillis = clock.millis();
+        return takes.take(take, asRecords, isConnected).thenApply(GroupCoordinator::taken);
     }
 
     private static Reply taken(List<Buffer> entries) {
@@ -138,6 +163,7 @@ final class GroupCoordinator {
     /** Also for entries that timed out or became dead letters: the work is done. */
     private CompletionStage<Void> acknowledge(List<Receipt> receipts) {
         long now = clock.millis();
+        lastAckMillis = now;
         long[] places = distinctPlaces(receipts);
         return store.with(state -> acknowledge(state, places, now));
     }

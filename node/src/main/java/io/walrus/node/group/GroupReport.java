@@ -3,6 +3,7 @@ package io.walrus.node.group;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Reply;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a group stands.
@@ -20,6 +21,9 @@ import java.util.OptionalLong;
  *     none
  * @param segment with {@code offset} the place of the first entry that is not done
  * @param byKey whether an entry comes after those before it with the same key
+ * @param lastTakeMillis how long ago a worker asked for entries; null if none has asked this
+ *     coordinator
+ * @param lastAckMillis likewise, how long ago a worker acknowledged entries
  */
 public record GroupReport(
         String topic,
@@ -37,7 +41,9 @@ public record GroupReport(
         long offset,
         int maxDeliveries,
         String deadLetterTopic,
-        boolean byKey) {
+        boolean byKey,
+        @Nullable Long lastTakeMillis,
+        @Nullable Long lastAckMillis) {
 
     /**
      * The reply to GROUP.
@@ -46,6 +52,12 @@ public record GroupReport(
      */
     Reply toReply(GroupOfTopic ids, OptionalLong start) {
         JsonObject json = toJson().put("topic_id", ids.topic().id()).put("group_id", ids.id());
+        if (lastTakeMillis != null) {
+            json.put("last_take_millis", lastTakeMillis);
+        }
+        if (lastAckMillis != null) {
+            json.put("last_ack_millis", lastAckMillis);
+        }
         start.ifPresent(
                 place ->
                         json.put("start_segment", PackedPlace.segment(place))

@@ -6,9 +6,10 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicEntries;
+import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.protocol.Partition;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -58,7 +59,9 @@ final class GroupReporter {
                                         first.offset(),
                                         settings.maxDeliveries(),
                                         settings.deadLetters(),
-                                        coordinator.store().with(GroupState::isByKey)));
+                                        coordinator.store().with(GroupState::isByKey),
+                                        coordinator.sinceTakeMillis(),
+                                        coordinator.sinceAckMillis()));
     }
 
     private static long missed(GroupState state, TopicMetadata topic) {
@@ -68,31 +71,30 @@ final class GroupReporter {
     }
 
     private CompletionStage<Long> entriesFrom(TopicMetadata topic, CursorPosition next) {
-        List<CompletableFuture<Long>> counts = new ArrayList<>();
+        Map<Integer, CompletableFuture<Long>> unsealed = new HashMap<>();
         for (SegmentMetadata segment : topic.segments()) {
-            if (segment.number() >= next.segment()) {
-                long done = segment.number() == next.segment() ? next.offset() : 0;
-                counts.add(
-                        count(topic, segment)
-                                .thenApply(count -> Math.max(0, count - done))
-                                .toCompletableFuture());
+            if (segment.count().isEmpty()) {
+                unsealed.put(segment.number(), count(topic, segment, next).toCompletableFuture());
             }
         }
-        return CompletableFuture.allOf(counts.toArray(CompletableFuture[]::new))
-                .thenApply(all -> counts.stream().mapToLong(CompletableFuture::join).sum());
+        return CompletableFuture.allOf(unsealed.values().toArray(CompletableFuture[]::new))
+                .thenApply(
+                        all ->
+                                TopicOffsets.readable(
+                                                topic,
+                                                segment -> unsealed.get(segment.number()).join())
+                                        .lagAt(next.segment(), next.offset()));
     }
 
     /**
      * Fails if the segment's leader cannot be asked: the group would look as if it had nothing to
      * do.
      */
-    private CompletionStage<Long> count(TopicMetadata topic, SegmentMetadata segment) {
-        if (segment.isGivenUp() || (segment.count().isEmpty() && segment.isMissing(view))) {
-            return CompletableFuture.completedStage(0L);
-        }
-        return segment.count().isPresent()
-                ? CompletableFuture.completedStage(segment.count().getAsLong())
-                : node.endOf(new SegmentId(topic.name(), segment.number()));
+    private CompletionStage<Long> count(
+            TopicMetadata topic, SegmentMetadata unsealed, CursorPosition next) {
+        return unsealed.number() < next.segment() || unsealed.isMissing(view)
+                ? CompletableFuture.completedStage(0L)
+                : node.endOf(new SegmentId(topic.name(), unsealed.number()));
     }
 
     private CompletionStage<Long> age(TopicMetadata topic, CursorPosition first) {

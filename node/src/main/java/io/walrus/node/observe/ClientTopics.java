@@ -6,7 +6,7 @@ import io.walrus.protocol.Partition;
 import java.util.stream.Stream;
 
 /** The topics as clients know them: without internal topics, and with their partitions together. */
-final class ClientTopics {
+public final class ClientTopics {
 
     private ClientTopics() {}
 
@@ -20,7 +20,7 @@ final class ClientTopics {
     }
 
     /** The name with which a client addresses this partition alone. */
-    static String nameOf(TopicMetadata partition) {
+    public static String nameOf(TopicMetadata partition) {
         return partition.partitions() > 1
                 ? Partition.of(partition.name()).name()
                 : partition.name();

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.ConcurrencyLimit;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +44,26 @@ public final class ClusterQuery {
         void askMetrics(NodeMetadata node, Consumer<Reply> answer);
     }
 
+    /** The topics that the sender of a request may know of. */
+    public interface Scope {
+        /** Whether the metrics and the names of all topics may be shown. */
+        boolean seesAll();
+
+        /** Whether a topic's name, counts and readers may be shown. */
+        boolean sees(String topic);
+    }
+
     /** Creates queries that share a limit on the requests in flight. */
     public static final class Factory {
         private final Router router;
+        private final NodeStatus status;
         private final long waitMillis;
 
         /** Each node has its own limit, so that one that hangs does not starve the others. */
         private final Map<Integer, ConcurrencyLimit> limits = new ConcurrentHashMap<>();
 
-        public Factory(Router router, long waitMillis) {
+        Factory(Router router, NodeStatus status, long waitMillis) {
+            this.status = status;
             this.router = router;
             this.waitMillis = waitMillis;
         }
@@ -61,8 +73,8 @@ public final class ClusterQuery {
          *
          * @param worker runs the work that is too long for an event loop
          */
-        public ClusterQuery start(Executor worker) {
-            var query = new ClusterQuery(this, worker);
+        public ClusterQuery start(Executor worker, Scope scope) {
+            var query = new ClusterQuery(this, worker, scope);
             query.extend();
             return query;
         }
@@ -73,6 +85,8 @@ public final class ClusterQuery {
 
     private final Factory factory;
     private final Executor worker;
+    private final Scope scope;
+    private final boolean seesAll;
 
     private final Map<Long, CompletableFuture<Reply>> pending = new ConcurrentHashMap<>();
     private final AtomicLong sent = new AtomicLong();
@@ -85,9 +99,20 @@ public final class ClusterQuery {
     /** Completes with true at the deadline, and with false if the deadline is replaced. */
     private volatile CompletableFuture<Boolean> deadline = new CompletableFuture<>();
 
-    private ClusterQuery(Factory factory, Executor worker) {
+    private ClusterQuery(Factory factory, Executor worker, Scope scope) {
+        this.scope = scope;
+        this.seesAll = scope.seesAll();
         this.factory = factory;
         this.worker = worker;
+    }
+
+    boolean seesAll() {
+        return seesAll;
+    }
+
+    /** Returns whether the page may mention a topic. */
+    boolean isVisible(String topic) {
+        return seesAll || scope.sees(topic);
     }
 
     /** Runs the work that is too long for an event loop. */
@@ -151,21 +176,56 @@ public final class ClusterQuery {
                                 return Optional.of(type.cast(reply));
                             }
                             problem(
-                                    "Cannot fetch %s from node %d: %s."
-                                            .formatted(
-                                                    what,
-                                                    led.lastSegment().leaderNode(),
-                                                    reason(reply)));
+                                    "Cannot fetch %s: %s."
+                                            .formatted(what, cause(led, command, reply)));
                             return Optional.empty();
                         });
+    }
+
+    /** A group's coordinator also has to ask the leader of the group's partition. */
+    private String cause(TopicMetadata led, Command.OnTopic command, Reply reply) {
+        Outages outages = Outages.of(factory.status);
+        return outages.atLeader(led.name())
+                .or(
+                        () ->
+                                command instanceof GroupCommand
+                                        ? outages.atLeader(command.topic())
+                                        : Optional.empty())
+                .filter(outage -> isUnavailable(reply))
+                .orElseGet(() -> reason(reply));
+    }
+
+    /** Describes why a request to a partition's leader failed, naming a node that is down. */
+    public String cause(TopicMetadata partition, Reply reply) {
+        return Outages.of(factory.status)
+                .atLeader(partition.name())
+                .filter(outage -> isUnavailable(reply))
+                .orElseGet(() -> reason(reply));
+    }
+
+    /** Likewise, for a read of one segment. */
+    public String cause(TopicMetadata partition, int segment, Reply reply) {
+        return Outages.of(factory.status)
+                .inSegment(partition.name(), segment)
+                .filter(outage -> isUnavailable(reply))
+                .orElseGet(() -> reason(reply));
+    }
+
+    private static boolean isUnavailable(Reply reply) {
+        return reply instanceof Reply.Err err
+                && (err.code().mayRetry()
+                        || err.code().mayHaveHappened()
+                        || err.code() == ErrorCode.TIMED_OUT);
     }
 
     /** Describes a reply that is not the expected one. */
     public static String reason(Reply reply) {
         if (!(reply instanceof Reply.Err err)) {
-            return "it sent no data";
+            return "the reply has no data";
         }
-        return err.code() == ErrorCode.NO_COMMAND ? "it runs an earlier release" : err.message();
+        return err.code() == ErrorCode.NO_COMMAND
+                ? "the node that has it runs an earlier release"
+                : err.message();
     }
 
     /** Records why the page is incomplete, as a sentence. */
@@ -176,6 +236,10 @@ public final class ClusterQuery {
                 problems.add(sentence);
             }
         }
+    }
+
+    public synchronized boolean hasProblems() {
+        return problemCount > 0;
     }
 
     /** Adds the first problems, and the number of all of them, to a page. */
@@ -214,7 +278,8 @@ public final class ClusterQuery {
     }
 
     /** Starts a step for each item at once, and completes with the results in the same order. */
-    <T, R> CompletionStage<List<R>> each(List<T> items, Function<T, CompletionStage<R>> step) {
+    public <T, R> CompletionStage<List<R>> each(
+            List<T> items, Function<T, CompletionStage<R>> step) {
         List<CompletableFuture<R>> steps =
                 items.stream().map(item -> step.apply(item).toCompletableFuture()).toList();
         return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))

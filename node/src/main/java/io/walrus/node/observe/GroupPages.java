@@ -37,6 +37,15 @@ public final class GroupPages {
                             "deadLetters", "dead_letters",
                             "missed", "missed"));
 
+    /** The times since the workers' last requests, of which the shortest is shown. */
+    private static final Map<String, String> AGES =
+            new TreeMap<>(
+                    Map.of(
+                            "lastTakeMillis",
+                            "last_take_millis",
+                            "lastAckMillis",
+                            "last_ack_millis"));
+
     private record Group(String topic, String name) {}
 
     private final ClusterMetadata view;
@@ -66,6 +75,7 @@ public final class GroupPages {
                         .collect(Collectors.groupingBy(GroupTopic::topicId));
         return partitions
                 .filter(partition -> byId.containsKey(partition.id()))
+                .filter(partition -> query.isVisible(partition.topicName()))
                 .flatMap(
                         partition ->
                                 byId.getOrDefault(partition.id(), List.of()).stream()
@@ -156,6 +166,13 @@ public final class GroupPages {
                         row.put(
                                 name,
                                 states.stream().mapToLong(one -> one.getLong(key, 0L)).sum()));
+        AGES.forEach(
+                (name, key) ->
+                        states.stream()
+                                .filter(one -> one.containsKey(key))
+                                .mapToLong(one -> one.getLong(key))
+                                .min()
+                                .ifPresent(millis -> row.put(name, millis)));
         JsonObject first = states.get(0);
         return row.put(
                         "oldestMillis",

@@ -8,12 +8,14 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupReport;
+import io.walrus.protocol.KafkaLag;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -33,7 +35,7 @@ public final class HttpReports {
     private final NodeStatus status;
     private final NodeMetrics metrics;
     private final EventLog events;
-    private final KafkaGroupLags kafkaLags;
+    private final ReaderLags lags;
     private final MetricHistory history;
     private final TopicReports topics;
     private final LongSupplier wallMillis;
@@ -45,9 +47,9 @@ public final class HttpReports {
             NodeStatus status,
             NodeMetrics metrics,
             EventLog events,
-            KafkaGroupLags kafkaLags,
+            ReaderLags lags,
             LongSupplier wallMillis) {
-        this.kafkaLags = kafkaLags;
+        this.lags = lags;
         this.status = status;
         this.metrics = metrics;
         this.events = events;
@@ -70,9 +72,9 @@ public final class HttpReports {
         }
     }
 
-    /** The cluster's verdict with its reasons, as JSON. */
-    public CompletionStage<String> verdict() {
-        return status.verdict().thenApply(verdict -> verdict.toJson(topic -> true).encode());
+    /** The cluster's verdict with its reasons, as JSON. It names only the visible topics. */
+    public CompletionStage<String> verdict(Predicate<String> visible) {
+        return status.verdict().thenApply(verdict -> verdict.toJson(visible).encode());
     }
 
     /**
@@ -91,12 +93,14 @@ public final class HttpReports {
     }
 
     private record Readers(
-            List<CursorLag> cursors, List<GroupReport> groups, List<KafkaGroupLag> kafkaGroups) {}
+            List<ReaderLags.Cursor> cursors,
+            List<GroupReport> groups,
+            List<KafkaLag> kafkaGroups) {}
 
     private CompletionStage<Readers> readers() {
         CompletionStage<List<GroupReport>> groups = status.groups();
-        CompletionStage<List<KafkaGroupLag>> kafkaGroups = kafkaLags.reports();
-        return CursorLags.of(status)
+        CompletionStage<List<KafkaLag>> kafkaGroups = lags.kafkaGroups();
+        return lags.cursors()
                 .thenCompose(
                         cursors ->
                                 groups.thenCombine(
@@ -186,7 +190,7 @@ public final class HttpReports {
 
     /** The shared cursors of the topics that this node leads. */
     public CompletionStage<String> cursors() {
-        return CursorLags.of(status).thenApply(lags -> text(JSON.valueToTree(lags)));
+        return lags.cursors().thenApply(lags -> text(JSON.valueToTree(lags)));
     }
 
     /** The groups whose coordinator this node is. */
@@ -196,12 +200,12 @@ public final class HttpReports {
 
     /** The Kafka consumer groups whose coordinator this node is, with their offsets and lag. */
     public CompletionStage<String> kafkaGroups() {
-        return kafkaLags.reports().thenApply(groups -> text(kafkaGroupsNode(groups)));
+        return lags.kafkaGroups().thenApply(groups -> text(kafkaGroupsNode(groups)));
     }
 
-    private static ArrayNode kafkaGroupsNode(List<KafkaGroupLag> groups) {
+    private static ArrayNode kafkaGroupsNode(List<KafkaLag> groups) {
         ArrayNode all = NODES.arrayNode();
-        groups.forEach(group -> all.add(group.toJson()));
+        groups.forEach(group -> all.addPOJO(group.toMap()));
         return all;
     }
 
@@ -254,6 +258,40 @@ public final class HttpReports {
                 "beat",
                 samples.isEmpty() ? null : JSON.valueToTree(samples.get(samples.size() - 1)));
         return report;
+    }
+
+    /**
+     * Returns only what the pages about some topics need: the members, and those topics' events.
+     */
+    public ObjectNode overview(long eventsAfter, Predicate<String> visible) {
+        recordEvents();
+        ObjectNode report = NODES.objectNode();
+        NodeFacts facts = status.facts();
+        report.putObject("node")
+                .put("id", facts.nodeId())
+                .put("version", facts.version())
+                .put("startedMillis", facts.startedMillis());
+        report.set("cluster", ClusterReport.of(status));
+        report.set(
+                "events",
+                JSON.valueToTree(
+                        events.after(eventsAfter).stream()
+                                .filter(
+                                        event ->
+                                                !event.topic().isEmpty()
+                                                        && visible.test(event.topic()))
+                                .toList()));
+        return report;
+    }
+
+    /** Returns the source of the queries that fetch pages from the whole cluster. */
+    public ClusterQuery.Factory queries(ClusterQuery.Router router, long waitMillis) {
+        return new ClusterQuery.Factory(router, status, waitMillis);
+    }
+
+    /** Returns the partitions of a topic in order, or none if it does not exist. */
+    public List<TopicMetadata> partitionsOf(String topic) {
+        return status.view().partitionsOf(topic);
     }
 
     /** Returns each member's disk usage and progress in rebalancing. */

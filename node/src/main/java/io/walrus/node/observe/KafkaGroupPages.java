@@ -1,17 +1,24 @@
 package io.walrus.node.observe;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +29,15 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaGroupPages {
 
     /**
-     * A topic in which a group has committed offsets.
+     * A group as its coordinator lists it.
      *
      * @param store the partition of the offsets topic whose leader coordinates the group
+     * @param state empty if the coordinator runs an earlier release or has no Kafka port
      */
-    private record Subscription(String group, String topic, TopicMetadata store) {}
+    private record Group(String name, List<String> topics, TopicMetadata store, JsonObject state) {}
 
-    private record Assignment(Subscription subscription, TopicMetadata partition) {}
+    /** A topic that a group reads; empty for a group that has members but no topic. */
+    private record Subscription(Group group, String topic) {}
 
     private final ClusterMetadata view;
     private final ClusterQuery query;
@@ -40,143 +49,233 @@ public final class KafkaGroupPages {
 
     /** Lists each group's lag in one topic, or in each of its topics. */
     public CompletionStage<ObjectNode> groups(@Nullable TopicMetadata only, Listing listing) {
-        return subscriptions()
+        return groupsIn(view.partitionsOf(OffsetsTopic.NAME))
                 .thenCompose(
                         all ->
                                 listing.fetch(
                                         query,
-                                        all.stream()
-                                                .filter(
-                                                        one ->
-                                                                only == null
-                                                                        || one.topic()
-                                                                                .equals(
-                                                                                        only
-                                                                                                .name()))
-                                                .toList(),
-                                        one -> one.topic() + " " + one.group(),
+                                        subscriptions(all, only),
+                                        one -> one.topic() + " " + one.group().name(),
                                         this::summary));
     }
 
-    /** Lists a group's offset in each partition of its topics; an unknown group has no rows. */
-    public CompletionStage<ObjectNode> group(String name, Listing listing) {
-        return subscriptions()
-                .thenApply(
-                        all ->
-                                all.stream()
-                                        .filter(one -> one.group().equals(name))
-                                        .flatMap(one -> assignments(one).stream())
-                                        .toList())
-                .thenCompose(
-                        all ->
-                                listing.fetch(
-                                                query,
-                                                all,
-                                                one -> ClientTopics.nameOf(one.partition()),
-                                                (one, max) -> offset(one))
-                                        .thenCombine(
-                                                total(name, all, Listing.PARTITIONS_PER_PAGE_MAX),
-                                                (list, total) -> list.set("summary", total)));
+    private List<Subscription> subscriptions(List<Group> groups, @Nullable TopicMetadata only) {
+        var all = new ArrayList<Subscription>();
+        for (Group group : groups) {
+            group.topics().stream()
+                    .filter(query::isVisible)
+                    .filter(topic -> only == null || topic.equals(only.name()))
+                    .forEach(topic -> all.add(new Subscription(group, topic)));
+            if (only == null
+                    && group.topics().isEmpty()
+                    && group.state().getInteger("member_count", 0) > 0
+                    && query.seesAll()) {
+                all.add(new Subscription(group, ""));
+            }
+        }
+        return all;
     }
 
-    private CompletionStage<List<Subscription>> subscriptions() {
-        return query.each(view.partitionsOf(OffsetsTopic.NAME), this::subscriptionsIn)
+    /**
+     * Describes a group with its members, and lists its offset in each partition of its topics. An
+     * unknown group has no rows.
+     */
+    public CompletionStage<ObjectNode> group(String name, Listing listing) {
+        return groupsIn(
+                        CommittedOffsets.partition(view, CommittedOffsets.partitionOf(name))
+                                .stream()
+                                .toList())
+                .thenCompose(
+                        all ->
+                                all.stream()
+                                        .filter(group -> group.name().equals(name))
+                                        .filter(this::isVisible)
+                                        .findFirst()
+                                        .map(group -> group(group, listing))
+                                        .orElseGet(() -> unknown(name, listing)));
+    }
+
+    private boolean isVisible(Group group) {
+        return query.seesAll() || group.topics().stream().anyMatch(query::isVisible);
+    }
+
+    private CompletionStage<ObjectNode> unknown(String name, Listing listing) {
+        ObjectNode summary = JsonNodeFactory.instance.objectNode();
+        summary.put("group", name).put("partitions", 0).put("complete", true);
+        return listing.fetch(
+                        query,
+                        List.<String>of(),
+                        none -> none,
+                        (none, max) -> CompletableFuture.completedStage(summary))
+                .thenApply(list -> list.set("summary", summary));
+    }
+
+    private CompletionStage<ObjectNode> group(Group group, Listing listing) {
+        List<TopicMetadata> partitions =
+                group.topics().stream()
+                        .filter(query::isVisible)
+                        .flatMap(topic -> view.partitionsOf(topic).stream())
+                        .toList();
+        return listing.fetch(
+                        query, partitions, ClientTopics::nameOf, (one, max) -> offset(group, one))
+                .thenCombine(
+                        total(group, partitions, Listing.PARTITIONS_PER_PAGE_MAX),
+                        (list, total) -> list.<ObjectNode>set("summary", total))
+                .thenCombineAsync(members(group), this::withMembers, query.worker());
+    }
+
+    /** As on the Kafka port, the members are shown only to a token that covers all their topics. */
+    private CompletionStage<Optional<JsonObject>> members(Group group) {
+        if (group.state().isEmpty() || !group.topics().stream().allMatch(query::isVisible)) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        return query.json(
+                group.store(),
+                new RecordCommand.KafkaGroup(group.store().name(), group.name()),
+                "the members of this group");
+    }
+
+    private ObjectNode withMembers(ObjectNode page, Optional<JsonObject> reply) {
+        if (reply.isEmpty() || !reply.get().containsKey("member_count")) {
+            return page;
+        }
+        ArrayNode members = page.putArray("members");
+        for (Object one : reply.get().getJsonArray("members")) {
+            var member = (JsonObject) one;
+            ObjectNode assignment =
+                    members.addObject()
+                            .put("id", member.getString("id"))
+                            .put("instanceId", member.getString("instance_id"))
+                            .put("clientId", member.getString("client_id"))
+                            .put("host", member.getString("host"))
+                            .putObject("assignment");
+            JsonObject byTopic = member.getJsonObject("assignment");
+            for (String topic : byTopic.fieldNames()) {
+                if (query.isVisible(topic)) {
+                    ArrayNode partitions = assignment.putArray(topic);
+                    byTopic.getJsonArray(topic).forEach(index -> partitions.add((Integer) index));
+                }
+            }
+        }
+        int count = reply.get().getInteger("member_count");
+        if (members.size() < count) {
+            query.problem(
+                    "Only %,d of the %,d members are listed.".formatted(members.size(), count));
+        }
+        return page;
+    }
+
+    private CompletionStage<List<Group>> groupsIn(List<TopicMetadata> stores) {
+        return query.each(stores, this::groupsIn)
                 .whenComplete((lists, failure) -> query.extend())
                 .thenApply(
                         lists ->
                                 lists.stream()
                                         .flatMap(List::stream)
-                                        .sorted(
-                                                Comparator.comparing(Subscription::group)
-                                                        .thenComparing(Subscription::topic))
+                                        .sorted(Comparator.comparing(Group::name))
                                         .toList());
     }
 
-    private CompletionStage<List<Subscription>> subscriptionsIn(TopicMetadata store) {
+    private CompletionStage<List<Group>> groupsIn(TopicMetadata store) {
         return query.json(
                         store,
                         new RecordCommand.KafkaGroups(store.name()),
-                        "the list of Kafka groups")
+                        "some of the Kafka groups")
                 .thenApplyAsync(
                         reply -> reply.map(json -> parse(json, store)).orElse(List.of()),
                         query.worker());
     }
 
-    private List<Subscription> parse(JsonObject reply, TopicMetadata store) {
+    private List<Group> parse(JsonObject reply, TopicMetadata store) {
         int omitted = reply.getInteger("omitted", 0);
         if (omitted > 0) {
             query.problem(
                     "Node %d coordinates %,d more Kafka groups than the console can list."
                             .formatted(store.lastSegment().leaderNode(), omitted));
         }
-        var found = new ArrayList<Subscription>();
         JsonObject groups = reply.getJsonObject("groups");
-        for (String group : groups.fieldNames()) {
-            groups.getJsonArray(group)
-                    .forEach(topic -> found.add(new Subscription(group, topic.toString(), store)));
-        }
-        return found;
-    }
-
-    private List<Assignment> assignments(Subscription subscription) {
-        return view.partitionsOf(subscription.topic()).stream()
-                .map(partition -> new Assignment(subscription, partition))
+        JsonObject states = reply.getJsonObject("states", new JsonObject());
+        return groups.fieldNames().stream()
+                .map(
+                        name ->
+                                new Group(
+                                        name,
+                                        groups.getJsonArray(name).stream()
+                                                .map(String::valueOf)
+                                                .sorted()
+                                                .toList(),
+                                        store,
+                                        states.getJsonObject(name, new JsonObject())))
                 .toList();
     }
 
-    private CompletionStage<ObjectNode> summary(Subscription subscription, int max) {
-        return total(subscription.group(), assignments(subscription), max)
-                .thenApply(row -> row.put("topic", subscription.topic()));
+    private CompletionStage<ObjectNode> summary(Subscription one, int max) {
+        List<TopicMetadata> partitions =
+                one.topic().isEmpty() ? List.of() : view.partitionsOf(one.topic());
+        return total(one.group(), partitions, max).thenApply(row -> row.put("topic", one.topic()));
     }
 
-    private CompletionStage<ObjectNode> total(String group, List<Assignment> all, int max) {
+    private CompletionStage<ObjectNode> total(Group group, List<TopicMetadata> all, int max) {
         ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("group", group).put("partitions", all.size());
-        if (!all.isEmpty()) {
-            row.put("coordinator", all.get(0).subscription().store().lastSegment().leaderNode());
+        row.put("group", group.name()).put("partitions", all.size());
+        row.put("coordinator", group.store().lastSegment().leaderNode());
+        JsonObject state = group.state();
+        if (!state.isEmpty()) {
+            row.put("state", state.getString("state"))
+                    .put("protocol", state.getString("group_protocol"))
+                    .put("assignor", state.getString("assignor"))
+                    .put("memberCount", state.getInteger("member_count"));
         }
-        return query.each(Listing.first(max, all, "Kafka group " + group, query), this::offset)
+        return query.each(
+                        Listing.first(max, all, "Kafka group " + group.name(), query),
+                        partition -> offset(group, partition))
                 .thenApply(
                         rows -> {
-                            long complete =
+                            long[] known =
                                     rows.stream()
-                                            .filter(one -> one.get("complete").asBoolean())
-                                            .count();
-                            if (complete > 0) {
-                                row.put(
-                                        "lag",
-                                        rows.stream()
-                                                .mapToLong(one -> one.path("lag").asLong())
-                                                .sum());
+                                            .filter(one -> one.has("lag"))
+                                            .mapToLong(one -> one.get("lag").asLong())
+                                            .toArray();
+                            if (known.length > 0) {
+                                row.put("lag", Arrays.stream(known).sum());
                             }
-                            return row.put("complete", complete == all.size());
+                            return row.put("complete", known.length == all.size());
                         });
     }
 
-    /** A complete row has no lag if the group has committed nothing in that partition. */
-    private CompletionStage<ObjectNode> offset(Assignment assignment) {
-        TopicMetadata partition = assignment.partition();
-        TopicMetadata store = assignment.subscription().store();
+    private CompletionStage<ObjectNode> offset(Group group, TopicMetadata partition) {
         // The group id restricts COMMITS to one coordinator, so the others may be down.
         var commits =
                 new PinnedCommand(
                         partition.id(),
-                        store.partition() + 1L,
+                        group.store().partition() + 1L,
                         new RecordCommand.Commits(partition.name()));
-        return query.json(store, commits, "the Kafka offsets of " + ClientTopics.nameOf(partition))
+        return query.json(
+                        group.store(),
+                        commits,
+                        "the Kafka offsets of " + ClientTopics.nameOf(partition))
                 .thenCombine(
-                        TopicPages.endOf(query, partition),
-                        (offsets, end) -> {
-                            ObjectNode row = TopicPages.rowOf(partition);
-                            end.ifPresent(known -> row.put("end", known));
-                            offsets.map(json -> json.getLong(assignment.subscription().group()))
-                                    .ifPresent(committed -> addLag(row, committed, end));
-                            return row.put("complete", offsets.isPresent() && end.isPresent());
-                        });
+                        TopicPages.entriesOf(query, partition),
+                        (offsets, entries) -> row(group, partition, offsets, entries));
     }
 
-    private static void addLag(ObjectNode row, long committed, Optional<Long> end) {
-        row.put("committed", committed);
-        end.ifPresent(known -> row.put("lag", Math.max(0, known - Math.max(0, committed))));
+    private static ObjectNode row(
+            Group group,
+            TopicMetadata partition,
+            Optional<JsonObject> offsets,
+            Optional<ReadableEntries> entries) {
+        OptionalLong committed =
+                offsets.map(json -> json.getLong(group.name()))
+                        .map(OptionalLong::of)
+                        .orElse(OptionalLong.empty());
+        ObjectNode row = TopicPages.rowOf(partition);
+        committed.ifPresent(known -> row.put("committed", known));
+        entries.ifPresent(known -> row.put("end", known.end()));
+        if (offsets.isPresent()) {
+            KafkaLag.Position.of(partition.partition(), committed, entries)
+                    .lag()
+                    .ifPresent(lag -> row.put("lag", lag));
+        }
+        return row.put("complete", row.has("lag"));
     }
 }

@@ -134,7 +134,7 @@ enum MetricName {
             "kafka.group.lag",
             Type.GAUGE,
             "",
-            "Entries after the committed offsets of a Kafka consumer group, summed over the partitions of a topic"),
+            "Entries that a Kafka consumer group has yet to commit, summed over all partitions of a topic"),
     KAFKA_GROUP_PARTITION_LAG_MAX(
             "kafka.group.partition.lag.max",
             Type.GAUGE,

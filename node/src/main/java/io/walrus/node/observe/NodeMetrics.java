@@ -15,6 +15,7 @@ import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -305,16 +306,21 @@ public final class NodeMetrics implements StorageObserver {
 
     /** All metrics in Prometheus' text format, version 0.0.4. */
     public String page(
-            List<CursorLag> cursors, List<GroupReport> reports, List<KafkaGroupLag> kafkaGroups) {
+            List<ReaderLags.Cursor> cursors,
+            List<GroupReport> reports,
+            List<KafkaLag> kafkaGroups) {
         show(cursors, reports, kafkaGroups);
         // Micrometer requires the same labels in all rows; to Prometheus, an empty label is absent.
         return ((PrometheusMeterRegistry) registry).scrape().replace(",partition=\"\"", "");
     }
 
     /** Updates the gauges that have a row for each cursor or group. */
-    void show(List<CursorLag> cursors, List<GroupReport> reports, List<KafkaGroupLag> kafkaGroups) {
-        show(kafkaLags, kafkaGroups, KafkaGroupLag::lag);
-        show(kafkaPartitionLags, kafkaGroups, KafkaGroupLag::partitionLagMax);
+    void show(
+            List<ReaderLags.Cursor> cursors,
+            List<GroupReport> reports,
+            List<KafkaLag> kafkaGroups) {
+        show(kafkaLags, kafkaGroups, KafkaLag::lag);
+        show(kafkaPartitionLags, kafkaGroups, KafkaLag::partitionLagMax);
         groups.show(reports);
         lags.show(
                 cursors.stream()
@@ -330,11 +336,9 @@ public final class NodeMetrics implements StorageObserver {
      * A group whose lag is not completely known has no row, because a partial sum would mislead.
      */
     private static void show(
-            GaugeRows gauge,
-            List<KafkaGroupLag> groups,
-            Function<KafkaGroupLag, OptionalLong> value) {
+            GaugeRows gauge, List<KafkaLag> groups, Function<KafkaLag, OptionalLong> value) {
         var rows = new ArrayList<GaugeRows.Row>();
-        for (KafkaGroupLag group : groups) {
+        for (KafkaLag group : groups) {
             Tags labels = Tags.of("group", group.group(), "topic", group.topic());
             value.apply(group).ifPresent(lag -> rows.add(new GaugeRows.Row(labels, lag)));
         }

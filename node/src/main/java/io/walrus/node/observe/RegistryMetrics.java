@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.walrus.node.group.GroupReport;
+import io.walrus.protocol.KafkaLag;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class RegistryMetrics {
     private static final long REPORT_SECONDS_MAX = 30;
 
     private final NodeStatus status;
-    private final KafkaGroupLags kafkaLags;
+    private final ReaderLags lags;
     private final MetricsFanOut fanOut;
     private final CompositeMeterRegistry own = new CompositeMeterRegistry();
     private final NodeMetrics metrics;
@@ -44,7 +45,7 @@ public final class RegistryMetrics {
      */
     public RegistryMetrics(
             NodeStatus status,
-            KafkaGroupLags kafkaLags,
+            ReaderLags lags,
             MetricsFanOut fanOut,
             MeterRegistry registry,
             Tags tags,
@@ -56,7 +57,7 @@ public final class RegistryMetrics {
                             .formatted(node));
         }
         this.status = status;
-        this.kafkaLags = kafkaLags;
+        this.lags = lags;
         this.fanOut = fanOut;
         own.config().commonTags(tags);
         own.add(registry);
@@ -77,9 +78,9 @@ public final class RegistryMetrics {
 
     private void refresh() {
         try {
-            CompletionStage<List<CursorLag>> cursors = CursorLags.of(status);
+            CompletionStage<List<ReaderLags.Cursor>> cursors = lags.cursors();
             CompletionStage<List<GroupReport>> groups = status.groups();
-            CompletionStage<List<KafkaGroupLag>> kafkaGroups = kafkaLags.reports();
+            CompletionStage<List<KafkaLag>> kafkaGroups = lags.kafkaGroups();
             metrics.show(await(status.verdict()));
             metrics.show(await(cursors), await(groups), await(kafkaGroups));
         } catch (InterruptedException closing) {

@@ -6,6 +6,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -35,7 +36,8 @@ public final class TopicPages {
     /**
      * The cursors of a partition share one request for its end. Only the calling thread uses it.
      */
-    private final Map<String, CompletionStage<Optional<Long>>> ends = new HashMap<>();
+    private final Map<String, CompletionStage<Optional<ReadableEntries>>> readable =
+            new HashMap<>();
 
     TopicPages(NodeStatus status, ClusterQuery query) {
         this.status = status;
@@ -48,16 +50,20 @@ public final class TopicPages {
     public CompletionStage<ObjectNode> topics(Listing listing) {
         return listing.fetch(
                 query,
-                ClientTopics.of(view).toList(),
+                visibleTopics().toList(),
                 TopicMetadata::name,
                 (topic, max) -> summary(topic, reports.brief(topic), max));
+    }
+
+    private Stream<TopicMetadata> visibleTopics() {
+        return ClientTopics.of(view).filter(topic -> query.isVisible(topic.name()));
     }
 
     /** Lists one topic, or all, with the newest segments. */
     public CompletionStage<ObjectNode> segments(@Nullable TopicMetadata only, Listing listing) {
         return listing.fetch(
                 query,
-                only == null ? ClientTopics.of(view).toList() : List.of(only),
+                only == null ? visibleTopics().toList() : List.of(only),
                 TopicMetadata::name,
                 (topic, max) -> summary(topic, reports.recent(topic), max));
     }
@@ -132,7 +138,7 @@ public final class TopicPages {
     public CompletionStage<ObjectNode> cursors(@Nullable TopicMetadata only, Listing listing) {
         List<TopicMetadata> partitions =
                 only == null
-                        ? ClientTopics.of(view)
+                        ? visibleTopics()
                                 .flatMap(
                                         topic ->
                                                 topic.partitions() == 1
@@ -148,7 +154,7 @@ public final class TopicPages {
                             (name, place) ->
                                     all.add(new Cursor(partition, name, Optional.of(place))));
         }
-        partitions.forEach(one -> all.add(new Cursor(one, CursorLag.SHARED, Optional.empty())));
+        partitions.forEach(one -> all.add(new Cursor(one, ReaderLags.SHARED, Optional.empty())));
         return listing.fetch(
                 query,
                 all,
@@ -165,12 +171,12 @@ public final class TopicPages {
                                 place.map(known -> offsetOf(partition, known))
                                         .orElse(CompletableFuture.completedStage(Optional.empty())))
                 .thenCombine(
-                        endOf(partition),
-                        (offset, end) -> {
+                        entriesOf(partition),
+                        (offset, entries) -> {
                             offset.ifPresent(known -> row.put("offset", known));
-                            end.ifPresent(known -> row.put("end", known));
-                            if (offset.isPresent() && end.isPresent()) {
-                                row.put("lag", Math.max(0, end.get() - offset.get()));
+                            entries.ifPresent(known -> row.put("end", known.end()));
+                            if (offset.isPresent() && entries.isPresent()) {
+                                row.put("lag", entries.get().lagAt(offset.get()));
                             }
                             return row;
                         });
@@ -189,7 +195,7 @@ public final class TopicPages {
                 .thenApply(reply -> reply.map(at -> new CursorPosition(at.segment(), at.offset())));
     }
 
-    /** A cursor before the oldest entry continues there, so removed entries are not lag. */
+    /** A cursor before the oldest entry continues there. */
     private CompletionStage<Optional<Long>> offsetOf(
             TopicMetadata partition, CursorPosition place) {
         if (place.compareTo(partition.beginning()) <= 0) {
@@ -204,17 +210,26 @@ public final class TopicPages {
     }
 
     private CompletionStage<Optional<Long>> endOf(TopicMetadata partition) {
-        return ends.computeIfAbsent(partition.name(), name -> endOf(query, partition));
+        return entriesOf(partition).thenApply(entries -> entries.map(ReadableEntries::end));
+    }
+
+    private CompletionStage<Optional<ReadableEntries>> entriesOf(TopicMetadata partition) {
+        return readable.computeIfAbsent(partition.name(), name -> entriesOf(query, partition));
     }
 
     /** Asks a partition's leader for the topic offset of the next entry. */
     public static CompletionStage<Optional<Long>> endOf(
             ClusterQuery query, TopicMetadata partition) {
+        return entriesOf(query, partition).thenApply(entries -> entries.map(ReadableEntries::end));
+    }
+
+    static CompletionStage<Optional<ReadableEntries>> entriesOf(
+            ClusterQuery query, TopicMetadata partition) {
         return query.json(
                         partition,
                         new RecordCommand.Offsets(partition.name()),
                         "the end of " + ClientTopics.nameOf(partition))
-                .thenApply(reply -> reply.map(json -> json.getLong("end")));
+                .thenApply(reply -> reply.map(json -> ReaderLags.readable(partition, json)));
     }
 
     /** Starts a row about one partition. */

@@ -30,9 +30,10 @@ import java.util.function.IntConsumer;
  */
 public final class ClientRequests {
 
-    /** The metadata applies these to all partitions, so they cannot address a single one. */
+    /** These apply to all partitions, so they cannot address a single one. */
     private static final Set<Verb> TOPIC_WIDE =
-            EnumSet.of(Verb.DELETE, Verb.KEEP, Verb.REPLICAS, Verb.READS, Verb.PARTS);
+            EnumSet.of(
+                    Verb.DELETE, Verb.KEEP, Verb.REPLICAS, Verb.READS, Verb.PARTS, Verb.KREADERS);
 
     private final Router router;
     private final MetadataService metadata;

@@ -6,6 +6,7 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -14,22 +15,20 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
- * Answers COMMITS by asking the coordinator of each partition of the offsets topic. Such a request
- * has the number of that partition plus one as the group id of its {@link PinnedCommand}.
+ * Answers the requests about Kafka groups. COMMITS and KREADERS ask the coordinator of each
+ * partition of the offsets topic. Such a request has the number of that partition plus one as the
+ * group id of its {@link PinnedCommand}.
  */
 final class CommitHandlers {
-
-    /**
-     * Keeps a reply to KGROUPS below the default frame limit, even if every character is escaped.
-     */
-    private static final int NAME_CHARS_MAX = 160_000;
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
@@ -51,25 +50,57 @@ final class CommitHandlers {
     }
 
     void commits(TopicMetadata topic, RecordCommand.Commits commits, RoutedRequest request) {
+        Partition partition = Partition.of(topic.name());
+        gather(
+                topic,
+                commits,
+                request,
+                index -> offsets.offsetsIn(index, partition).thenApply(CommitHandlers::toReply));
+    }
+
+    void readers(TopicMetadata topic, RecordCommand.KafkaReaders readers, RoutedRequest request) {
+        gather(
+                topic,
+                readers,
+                request,
+                index ->
+                        offsets.groupsIn(index)
+                                .thenApply(
+                                        groups ->
+                                                KafkaGroupReplies.readers(
+                                                        groups, topic.topicName())));
+    }
+
+    /**
+     * @param here returns the groups in one partition of the offsets topic, on its coordinator
+     */
+    private void gather(
+            TopicMetadata topic,
+            RecordCommand command,
+            RoutedRequest request,
+            IntFunction<CompletionStage<Reply>> here) {
         long part = request.pin().groupId();
         if (part > CommittedOffsets.PARTITIONS) {
             request.answer()
                     .accept(
                             new Reply.Err(
                                     ErrorCode.BAD_REQUEST,
-                                    "expected a group id of at most %d with COMMITS, got %d; use 0"
-                                            .formatted(CommittedOffsets.PARTITIONS, part)));
+                                    "expected a group id of at most %d with %s, got %d; use 0"
+                                            .formatted(
+                                                    CommittedOffsets.PARTITIONS,
+                                                    command.verb(),
+                                                    part)));
         } else if (part > 0) {
-            askCoordinator((int) part - 1, Partition.of(topic.name()), request);
+            askCoordinator((int) part - 1, request, here);
         } else if (hasOffsetsTopic()) {
-            askAll(topic, commits, request);
+            askAll(topic, command, request);
         } else {
             // Another node may just have created the topic and acknowledged a commit.
             metadata.catchUp()
                     .thenAccept(
                             isUpToDate -> {
                                 if (hasOffsetsTopic()) {
-                                    askAll(topic, commits, request);
+                                    askAll(topic, command, request);
                                 } else {
                                     forwarder.answer(
                                             request,
@@ -81,8 +112,16 @@ final class CommitHandlers {
         }
     }
 
-    /** Answers KGROUPS on the coordinator of a partition of the offsets topic. */
     void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
+        onCoordinator(own, request, KafkaGroupReplies::list);
+    }
+
+    void group(TopicMetadata own, RecordCommand.KafkaGroup group, RoutedRequest request) {
+        onCoordinator(own, request, groups -> KafkaGroupReplies.describe(groups, group.group()));
+    }
+
+    private void onCoordinator(
+            TopicMetadata own, RoutedRequest request, Function<List<KafkaGroup>, Reply> wording) {
         if (!OffsetsTopic.isOne(own.name())) {
             request.answer()
                     .accept(
@@ -95,47 +134,21 @@ final class CommitHandlers {
         forwarder.toLeader(
                 request,
                 own,
-                () ->
-                        forwarder.answer(
-                                request,
-                                offsets.log(own.partition()),
-                                log -> groupsReply(log.state().topicsByGroup(metadata.view()))));
-    }
-
-    private static Reply groupsReply(Map<String, List<String>> topicsByGroup) {
-        var groups = new JsonObject();
-        long chars = 0;
-        for (Map.Entry<String, List<String>> group : topicsByGroup.entrySet()) {
-            chars +=
-                    group.getKey().length()
-                            + 1
-                            + group.getValue().stream()
-                                    .mapToLong(topic -> topic.length() + 1)
-                                    .sum();
-            if (chars > NAME_CHARS_MAX) {
-                break;
-            }
-            groups.put(group.getKey(), group.getValue());
-        }
-        return new Reply.Json(
-                new JsonObject()
-                        .put("groups", groups)
-                        .put("omitted", topicsByGroup.size() - groups.size())
-                        .encode());
+                () -> forwarder.answer(request, offsets.groupsIn(own.partition()), wording));
     }
 
     private boolean hasOffsetsTopic() {
         return CommittedOffsets.partition(metadata.view(), 0).isPresent();
     }
 
-    private void askAll(TopicMetadata topic, RecordCommand.Commits commits, RoutedRequest request) {
+    private void askAll(TopicMetadata topic, RecordCommand command, RoutedRequest request) {
         var replies = new ArrayList<CompletableFuture<Reply>>();
         for (int part = 1; part <= CommittedOffsets.PARTITIONS; part++) {
             var reply = new CompletableFuture<Reply>();
             replies.add(reply);
             handlers.accept(
                     new RoutedRequest(
-                            new PinnedCommand(topic.id(), part, commits),
+                            new PinnedCommand(topic.id(), part, command),
                             false,
                             request.deadlineNanos(),
                             request.isConnected(),
@@ -160,7 +173,8 @@ final class CommitHandlers {
         return new Reply.Json(new JsonObject(byGroup).encode());
     }
 
-    private void askCoordinator(int index, Partition partition, RoutedRequest request) {
+    private void askCoordinator(
+            int index, RoutedRequest request, IntFunction<CompletionStage<Reply>> here) {
         Optional<TopicMetadata> own = CommittedOffsets.partition(metadata.view(), index);
         if (own.isEmpty()) {
             forwarder.answer(
@@ -174,11 +188,7 @@ final class CommitHandlers {
         forwarder.toLeader(
                 request,
                 own.get(),
-                () ->
-                        forwarder.answer(
-                                request,
-                                offsets.offsetsIn(index, partition),
-                                CommitHandlers::toReply));
+                () -> forwarder.answer(request, here.apply(index), reply -> reply));
     }
 
     private static Reply toReply(List<CommittedOffset> offsets) {

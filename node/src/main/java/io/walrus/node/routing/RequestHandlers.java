@@ -103,7 +103,9 @@ final class RequestHandlers {
         on(BackupCommand.Digest.class, backups::digest);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
         on(RecordCommand.Commits.class, commits::commits);
+        on(RecordCommand.KafkaReaders.class, commits::readers);
         on(RecordCommand.KafkaGroups.class, commits::groups);
+        on(RecordCommand.KafkaGroup.class, commits::group);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =

@@ -227,6 +227,13 @@ public final class WholeTopicGroups {
     private static JsonObject state(String topic, List<JsonObject> states) {
         JsonObject whole = states.get(0).copy();
         SUMS.forEach(field -> whole.put(field, sum(states, field)));
+        for (String field : List.of("last_take_millis", "last_ack_millis")) {
+            states.stream()
+                    .filter(state -> state.containsKey(field))
+                    .mapToLong(state -> state.getLong(field))
+                    .min()
+                    .ifPresent(millis -> whole.put(field, millis));
+        }
         whole.remove("start_segment");
         whole.remove("start_offset");
         long oldest =

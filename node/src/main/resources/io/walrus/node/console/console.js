@@ -3,8 +3,9 @@ import {groupList, groupPage, kafkaGroupList, kafkaGroupPage} from './groups.js'
 import {listenForShortcuts} from './help.js';
 import {byId, el, safe} from './look.js';
 import {segmentList} from './map.js';
-import {overview} from './overview.js';
+import {overview, startStatus} from './overview.js';
 import {params, startRouter} from './router.js';
+import {signIn} from './session.js';
 import {cursorList, topicList, topicPage} from './topics.js';
 
 const titled = (title, list) => ({title, create: () => {
@@ -28,7 +29,7 @@ function route() {
     case 'kafka-group': return {section: '/kafka-groups', title: group, create: () => kafkaGroupPage(group)};
     case 'cursors': return {section: '/cursors', ...titled('Cursors', cursorList)};
     case 'segments': return {section: '/segments', ...titled('Segments', segmentList)};
-    default: return {section: '/', title: 'Overview', create: () => overview};
+    default: return viewer.seesAll ? {section: '/', title: 'Overview', create: () => overview} : {section: '/topics', ...titled('Topics', topicList)};
   }
 }
 
@@ -56,5 +57,7 @@ function show() {
   }
 }
 
+const viewer = await signIn();
 listenForShortcuts();
+startStatus(viewer);
 startRouter(show);

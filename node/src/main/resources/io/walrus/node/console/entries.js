@@ -1,4 +1,4 @@
-// The entries of one partition, newest first: paging, jumps, search and the live tail.
+// The entries of one partition or of all, newest first: paging, jumps, search and the live tail.
 import {REFRESH_MILLIS, step} from './lists.js';
 import {byId, count, dayAndClock, el, empty, entryCount, failure, fill, plural, problems} from './look.js';
 import {entryRow} from './payload.js';
@@ -8,7 +8,10 @@ const TAIL_MILLIS = 1000;
 const TAIL_ROWS_MAX = 500;
 
 /** Clears every parameter that selects a position. */
-const NEWEST = {before: null, from: null, offset: null, segment: null, time: null, tail: null};
+const NEWEST = {before: null, from: null, offset: null, segment: null, time: null, tail: null, next: null};
+
+/** These parameters apply to a single partition. */
+const IN_PARTITION = ['before', 'from', 'offset', 'segment', 'time', 'tail'];
 
 const offsets = (from, to) => to - from === 1 ? `offset ${count(from)}` : `offsets ${count(from)}–${count(to - 1)}`;
 
@@ -16,11 +19,12 @@ export class EntryBrowser {
   constructor(topic) {
     this.topic = topic;
     this.element = el('section', {}, byId('entries-template').content.cloneNode(true));
-    this.poller = new Poller(() => api('cluster/entries', this.request()), page => this.show(page), error => this.fail(error), REFRESH_MILLIS);
+    this.poller = new Poller(() => api(this.isAcross ? 'cluster/search' : 'cluster/entries', this.request()), page => this.show(page), error => this.fail(error), REFRESH_MILLIS);
     const on = (id, type, handler) => this.element.querySelector(`#${id}`).addEventListener(type, handler);
     on('entries-form', 'submit', event => { event.preventDefault(); this.submit(); });
     on('start', 'change', () => { if (this.offerStart()) this.submit(); });
-    on('partition', 'change', () => go(here({...NEWEST, partition: byId('partition').value, time: params().get('time'), tail: params().get('tail')})));
+    on('partition', 'change', () => go(here(byId('partition').value === 'all' ? {...NEWEST, partition: null}
+      : {...NEWEST, partition: byId('partition').value, time: params().get('time'), tail: params().get('tail')})));
     on('format', 'change', () => go(here({format: byId('format').value}), {replace: true}));
     on('tail', 'click', () => this.toggleTail());
     on('entries', 'keydown', event => this.move(event));
@@ -29,7 +33,8 @@ export class EntryBrowser {
 
   onTopic({partitions}) {
     const select = byId('partition');
-    while (select.length < partitions) select.add(new Option(select.length));
+    this.partitions = partitions;
+    while (select.length <= partitions) select.add(new Option(select.length - 1));
     byId('partition-label').hidden = partitions === 1;
   }
 
@@ -55,7 +60,11 @@ export class EntryBrowser {
   showControls(asked) {
     this.isTailing = asked.has('tail');
     byId('tail').setAttribute('aria-pressed', this.isTailing);
-    byId('partition').value = asked.get('partition') ?? 0;
+    this.isAcross = this.partitions > 1 && !['partition', ...IN_PARTITION].some(name => asked.has(name));
+    this.element.classList.toggle('across', this.isAcross);
+    byId('start-label').hidden = byId('tail').hidden = this.isAcross;
+    fill(byId('offset-head'), this.isAcross ? 'Partition and offset' : 'Offset');
+    byId('partition').value = this.isAcross ? 'all' : asked.get('partition') ?? 0;
     byId('search').value = asked.get('search') ?? '';
     byId('start').value = asked.has('time') ? 'time' : asked.has('offset') ? 'offset' : asked.get('from') === '0' ? 'oldest' : 'newest';
     byId('offset').value = asked.get('offset') ?? '';
@@ -86,18 +95,27 @@ export class EntryBrowser {
 
   request() {
     const asked = Object.fromEntries(params());
+    if (this.isAcross) return {topic: this.topic, search: asked.search, next: asked.next};
     const place = this.isTailing ? {since: this.last?.to}
       : asked.segment ? {segment: asked.segment, offset: asked.offset} : {before: asked.before, from: asked.offset ?? asked.from, time: asked.time};
     return {topic: this.topic, partition: asked.partition, search: asked.search, ...place};
   }
 
   fail(error) {
+    // Entries that the token may no longer read must not stay on screen.
+    if (error.status === 403 || error.status === 404) Object.assign(this, {last: null, entries: []});
+    this.element.classList.toggle('refused', error.status === 403);
     fill(byId('entries-problems'), failure(error, this.last !== null));
     if (this.last === null) ['range', 'entries', 'entries-pager', 'entries-pager-below'].forEach(id => fill(byId(id)));
   }
 
   show(page) {
+    this.element.classList.remove('refused');
     fill(byId('entries-problems'), problems(page));
+    if (this.isAcross) {
+      this.showAcross(page);
+      return;
+    }
     // Outside the live tail, a request is repeated only until it succeeds.
     if (!this.isTailing && page.complete && (page.problemCount === 0 || page.entries.length > 0)) this.poller.stop();
     if (this.last && this.last.topicId !== page.topicId) {
@@ -114,10 +132,26 @@ export class EntryBrowser {
     }
   }
 
+  showAcross(page) {
+    if (page.problemCount === 0 || page.entries.length > 0) this.poller.stop();
+    this.last = page;
+    this.entries = page.entries;
+    this.redraw();
+    const isSearch = params().has('search');
+    const isFirst = !params().has('next');
+    const found = `Found ${plural(page.entries.length, 'match', 'matches')} in ${isFirst && !page.next && page.problemCount === 0 ? 'all ' : ''}${entryCount(page.scanned)}`;
+    fill(byId('range'), isSearch ? `${found}.${page.next ? ` ${plural(page.partitionsLeft, 'partition has', 'partitions have')} more to search.` : ''}`
+      : `Showing ${entryCount(page.entries.length)} from the topic's ${count(page.partitions)} partitions.`);
+    for (const id of ['entries-pager', 'entries-pager-below']) {
+      fill(byId(id), (page.next || !isFirst) && [step('Newest', !isFirst && here(NEWEST)), step(isSearch ? 'Search older' : 'Older', page.next && here({next: page.next}))]);
+    }
+  }
+
   redraw() {
-    const open = new Set([...byId('entries').querySelectorAll('details[open]')].map(row => row.dataset.offset));
+    const place = row => `${row.dataset.partition} ${row.dataset.offset}`;
+    const open = new Set([...byId('entries').querySelectorAll('details[open]')].map(place));
     const rows = (this.entries ?? []).map(entry => entryRow(entry, this.format));
-    if (this.drawn === this.selection) rows.forEach(row => { row.open = open.has(row.dataset.offset); });
+    if (this.drawn === this.selection) rows.forEach(row => { row.open = open.has(place(row)); });
     this.drawn = this.selection;
     byId('entries').replaceChildren(...(rows.length > 0 || !this.last ? rows : [this.nothing(this.last)]));
     this.setTabStop(byId('entries').querySelector('summary'));
@@ -126,7 +160,8 @@ export class EntryBrowser {
   nothing(page) {
     if (this.isTailing) return empty('Waiting for entries…');
     if (page.problemCount > 0) return empty('No entries could be fetched.');
-    if (page.start === page.end) return empty('There are no entries. Append one:', `walrus put ${this.topic} 'hello'`);
+    if (this.isAcross && (page.scanned > 0 || page.next || params().has('next'))) return empty(page.next ? 'Nothing was found so far, but there is more to search.' : 'No entry matches.');
+    if (this.isAcross || page.start === page.end) return empty('There are no entries. Append one:', `walrus put ${this.topic} 'hello'`);
     return empty(page.scanned > 0 ? 'No entry in this range matches.' : page.from === page.end ? 'There are no entries at or after that point.' : 'There are no entries before that point.');
   }
 

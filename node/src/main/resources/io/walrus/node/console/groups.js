@@ -1,6 +1,7 @@
 // The lists and pages of worker groups and of Kafka consumer groups.
 import {heading, PagedList} from './lists.js';
-import {age, badge, column, count, el, empty, facts, fill, link, numeric, tiles, total} from './look.js';
+import {age, badge, column, count, el, empty, facts, fill, link, numeric, table, tiles, total} from './look.js';
+import {nodeName} from './overview.js';
 import {address, topicAddress} from './router.js';
 
 /** Links to the entries of the partition that a row is about. */
@@ -8,9 +9,24 @@ export function partitionLink(row, text = row.partitions > 1 ? `${row.topic}@${r
   return link(topicAddress(row.topic, {partition: row.partitions > 1 ? row.partition : null, ...values}), text);
 }
 
-const topicColumn = column('Topic', row => link(topicAddress(row.topic), row.topic));
-const coordinator = column('Coordinator', row => row.coordinator ? `node ${row.coordinator}` : '–');
+const topicColumn = column('Topic', row => row.topic ? link(topicAddress(row.topic), row.topic) : '–');
+const coordinator = column('Coordinator', row => row.coordinator ? nodeName(row.coordinator) : '–');
 const deadLetters = row => row.deadLetters > 0 ? badge(total(row, 'deadLetters'), 'bad') : total(row, 'deadLetters');
+
+/** A worker that waits for entries asks again within a minute. */
+const SILENT_MILLIS = 70000;
+
+/** Workers are anonymous, so only their requests and holds show whether there are any. */
+function workers(row) {
+  if (row.taken > 0) return badge('working', 'good');
+  if (row.lastTakeMillis < SILENT_MILLIS) return badge('polling', 'good');
+  return !row.complete ? badge('unknown') : badge('none seen', row.waiting + row.overdue > row.delayed ? 'warn' : 'plain');
+}
+
+const ago = millis => millis === undefined ? '–' : `${age(Math.max(1, millis))} ago`;
+
+const KAFKA_STATES = {Stable: 'good', PreparingRebalance: 'warn', CompletingRebalance: 'warn', Assigning: 'warn', Reconciling: 'warn'};
+const kafkaState = row => badge(row.state ?? 'unknown', KAFKA_STATES[row.state]);
 
 const COUNTS = [
   numeric('Waiting', row => total(row, 'waiting')),
@@ -22,12 +38,13 @@ const COUNTS = [
 
 export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group', hint: 'Search groups and topics',
   none: empty('No groups yet. Create one:', `walrus group create ${topic ?? 'TOPIC'} NAME`),
-  columns: [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS]});
+  columns: [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS, column('Workers', workers)]});
 
 export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription', hint: 'Search groups and topics',
-  none: empty(`No Kafka consumer group has committed an offset${topic ? ' in this topic' : ''}.`),
+  none: empty(topic ? 'No Kafka consumer group reads this topic.' : 'There are no Kafka consumer groups.'),
   columns: [column('Group', row => link(address('/kafka-group', {group: row.group}), row.group || '(no name)')), topicColumn,
-    numeric('Lag', row => total(row, 'lag')), numeric('Partitions', row => count(row.partitions)), coordinator]});
+    numeric('Lag', row => row.topic ? total(row, 'lag') : '–'), column('State', kafkaState), numeric('Members', row => count(row.memberCount)),
+    numeric('Partitions', row => count(row.partitions)), coordinator]});
 
 function pageWith(top, list) {
   return {element: el('div', {}, ...top, list.element), update: () => list.update(), stop: () => list.stop()};
@@ -38,7 +55,7 @@ export function groupPage(topic, group) {
   const position = row => row.segment === undefined ? '–' : partitionLink(row, `${row.segment}:${row.offset}`, {segment: row.segment, offset: row.offset});
   return pageWith([heading('Groups', '/groups', group), summary], new PagedList({path: 'group', values: {topic, group}, what: 'partition',
     none: empty('This group has no partitions.'),
-    columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Position', position), coordinator],
+    columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Workers', workers), column('Position', position), coordinator],
     onAnswer: answer => fill(summary, groupSummary(answer.summary))}));
 }
 
@@ -46,6 +63,9 @@ function groupSummary(row) {
   // Every dead letter starts with a line of JSON that names its group.
   const letters = row.deadLetters > 0 ? link(topicAddress(row.deadLetterTopic, {search: `"group":"${row.group}"`}), row.deadLetterTopic) : row.deadLetterTopic;
   const rules = row.maxDeliveries === undefined ? [] : [
+    ['Workers', workers(row)],
+    ['Last request for entries', ago(row.lastTakeMillis)],
+    ['Last acknowledgement', ago(row.lastAckMillis)],
     ['Ordering', row.byKey ? 'by key' : 'none'],
     ['Delivery limit', row.maxDeliveries === 0 ? 'none' : count(row.maxDeliveries)],
     ['Dead-letter topic', letters],
@@ -59,12 +79,44 @@ function groupSummary(row) {
   ];
 }
 
+/** Joins consecutive partitions, as in "0–2, 5". */
+function ranges(sorted) {
+  const runs = [];
+  for (const index of sorted) if (runs.at(-1)?.[1] === index - 1) runs.at(-1)[1] = index; else runs.push([index, index]);
+  return runs.map(([first, last]) => first === last ? first : `${first}–${last}`).join(', ');
+}
+
+const MEMBER_COLUMNS = [
+  column('Client', member => member.clientId || '(no name)'),
+  column('Host', member => member.host.replace(/^\//, '')),
+  {...column('Assignment', member => Object.keys(member.assignment).length === 0 ? 'none'
+    : Object.entries(member.assignment).map(([topic, partitions]) => el('div', {}, link(topicAddress(topic), topic), `: ${ranges(partitions)}`))), className: 'text double'},
+  {...column('Member id', member => [member.id, member.instanceId && el('div', {className: 'absent'}, `static member ${member.instanceId}`)]), className: 'text double'},
+];
+
+function memberSection({summary: row, members, problemCount}) {
+  const none = row.memberCount === 0 ? 'This group has no members. Its consumers have stopped, or they assign their partitions themselves.'
+    : row.state === undefined ? 'The coordinator did not report the members. It may run an earlier release, or be unable to write.'
+      : problemCount > 0 ? 'The members could not be fetched.' : 'The members are hidden, because this token may not read all of the group\'s topics.';
+  return el('section', {}, el('h2', {}, 'Members'), members?.length > 0 ? el('div', {className: 'scroll'}, table(MEMBER_COLUMNS, members)) : empty(none));
+}
+
 export function kafkaGroupPage(group) {
   const summary = el('ul', {className: 'tiles', id: 'figures'});
-  const committed = row => row.lag > 0 && row.committed >= 0 ? partitionLink(row, count(row.committed), {offset: row.committed}) : count(row.committed);
-  return pageWith([heading('Kafka groups', '/kafka-groups', group), summary], new PagedList({path: 'kafka-group', values: {group}, what: 'partition',
-    none: empty('This Kafka group has not committed any offsets.'),
-    columns: [column('Partition', row => partitionLink(row)), numeric('Lag', row => row.complete ? count(row.lag) : 'unknown'),
-      numeric('Committed offset', committed), numeric('End offset', row => count(row.end))],
-    onAnswer: ({summary: row}) => fill(summary, row.partitions > 0 && tiles([[total(row, 'lag'), 'lag'], [count(row.partitions), row.partitions === 1 ? 'partition' : 'partitions'], [`node ${row.coordinator}`, 'coordinator']]))}));
+  const members = el('div', {id: 'members'});
+  const committed = row => row.committed === undefined ? (row.complete ? 'none' : '–')
+    : row.lag > 0 && row.committed >= 0 ? partitionLink(row, count(row.committed), {offset: row.committed}) : count(row.committed);
+  const owner = (row, all) => all?.find(member => member.assignment[row.topic]?.includes?.(row.partition));
+  const columns = all => [column('Partition', row => partitionLink(row)), numeric('Lag', row => row.complete ? count(row.lag) : 'unknown'),
+    numeric('Committed offset', committed), numeric('End offset', row => count(row.end)), column('Assigned to', row => owner(row, all)?.clientId || owner(row, all)?.id || '–')];
+  return pageWith([heading('Kafka groups', '/kafka-groups', group), summary, members], new PagedList({path: 'kafka-group', values: {group}, what: 'partition',
+    none: empty('No partitions were found for this Kafka group.'),
+    draw: (body, answer) => fill(body, table(columns(answer.members), answer.rows)),
+    onAnswer(answer) {
+      const row = answer.summary;
+      const isKnown = row.coordinator !== undefined;
+      fill(summary, isKnown && tiles([[row.partitions > 0 ? total(row, 'lag') : '–', 'lag'], [kafkaState(row), 'state'], [count(row.memberCount), row.memberCount === 1 ? 'member' : 'members'],
+        [count(row.partitions), row.partitions === 1 ? 'partition' : 'partitions'], [row.protocol ?? '–', 'protocol'], [row.assignor || '–', 'assignor'], [nodeName(row.coordinator), 'coordinator']]));
+      fill(members, isKnown && memberSection(answer));
+    }}));
 }

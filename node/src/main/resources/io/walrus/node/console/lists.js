@@ -47,6 +47,7 @@ export class PagedList {
   }
 
   fail(error) {
+    if (error.status === 404) this.hasRows = false;
     fill(this.problems, failure(error, this.hasRows));
     if (!this.hasRows) fill(this.body);
   }

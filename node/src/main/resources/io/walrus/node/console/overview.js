@@ -9,6 +9,7 @@ const EVENTS_SHOWN = 50;
 const GAP_MILLIS = 2500;
 const HEALTH_MILLIS = 2000;
 
+let seesAll = true;
 let state = null;
 let charts = null;
 let chartedMillis = 0;
@@ -18,6 +19,12 @@ const firstState = new Promise(resolve => { onFirstState = resolve; });
 /** Resolves to the latest answer of /cluster/overview, with all events so far. */
 export const nodeState = () => firstState.then(() => state);
 
+/** Names a node in a table, and says so if it is down. */
+export function nodeName(id) {
+  const isDown = reasons.some(reason => reason.node === id && reason.code === 'node_down');
+  return [`node ${id}`, isDown && ' ', isDown && badge('down', 'bad')];
+}
+
 async function load() {
   const known = state?.events ?? [];
   const answer = await api('cluster/overview', {after: known.at(-1)?.number});
@@ -26,12 +33,14 @@ async function load() {
   return {...answer, events: [...known, ...answer.events].slice(-EVENTS_KEPT)};
 }
 
-new Poller(load, answer => {
+const statePoller = new Poller(load, answer => {
+  // The token's rights have changed, and with them the pages that it may open.
+  if ('replicas' in answer !== seesAll) return location.reload();
   state = answer;
   onFirstState();
   fill(byId('who'), `Served by node ${state.node.id}`, el('br'), `Version ${state.node.version}`);
   draw();
-}, () => {}, 1000).restart();
+}, () => {}, 1000);
 
 const VERDICTS = {
   healthy: ['good', '✓', 'The cluster is healthy.'],
@@ -45,13 +54,19 @@ const NODE_FAULTS = {node_down: 'down', log_failed: 'log failed', disk_full: 'di
 let reasons = [];
 let said = null;
 
-new Poller(() => api('health'), health => {
+const healthPoller = new Poller(() => api('health'), health => {
   reasons = health.reasons;
   const [mood, sign, sentence] = VERDICTS[health.verdict];
   const unchecked = health.partly_checked.length === 0 ? '' : ` Some nodes (${health.partly_checked.join(', ')}) run an earlier release, which does not report all faults.`;
   say(mood, sign, sentence + unchecked, reasons.map(reason => reason.message));
   draw();
-}, error => say('bad', '✕', `${error.message} This page shows the last known state and will reconnect automatically.`, []), HEALTH_MILLIS).restart();
+}, error => say('bad', '✕', `${error.message} This page shows the last known state and will reconnect automatically.`, []), HEALTH_MILLIS);
+
+export function startStatus(viewer) {
+  seesAll = viewer.seesAll;
+  statePoller.restart();
+  healthPoller.restart();
+}
 
 /** A screen reader announces each change, so an unchanged verdict is left alone. */
 function say(mood, sign, sentence, messages) {

@@ -95,8 +95,8 @@ function details(entry, format) {
 /** A row that expands to the whole record. */
 export function entryRow(entry, format) {
   const headers = (entry.headers ?? []).slice(0, PREVIEW_HEADERS);
-  const row = el('details', {className: 'entry', 'data-offset': entry.topicOffset}, el('summary', {tabIndex: -1},
-    el('span', {className: 'offset'}, count(entry.topicOffset)),
+  const row = el('details', {className: 'entry', 'data-offset': entry.topicOffset, 'data-partition': entry.partition ?? ''}, el('summary', {tabIndex: -1},
+    el('span', {className: 'offset'}, entry.partition !== undefined && el('span', {className: 'badge', title: `Partition ${entry.partition}`}, entry.partition), count(entry.topicOffset)),
     el('span', {className: 'when'}, dayAndClock(entry.appendedMillis)),
     el('span', {className: 'key'}, entry.key && field(entry.key, format)),
     el('span', {className: 'content'}, el('span', {className: 'preview'}, preview(entry, format)),

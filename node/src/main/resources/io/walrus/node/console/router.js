@@ -52,16 +52,36 @@ function withoutOldLink() {
 /** A producer's timestamp or a committed offset can be too large for a Number. */
 const exactIntegers = (key, value, context) => Number.isInteger(value) && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source) ? BigInt(context.source) : value;
 
-/** Fails with a sentence for the user. */
+let unsavedToken = null;
+
+/** The token lasts as long as the tab, or until the next reload if the browser blocks storage. */
+export const savedToken = {
+  get() { try { return sessionStorage.getItem('token'); } catch { return unsavedToken; } },
+  set(token) { try { sessionStorage.setItem('token', token); } catch { unsavedToken = token; } },
+  clear() { try { sessionStorage.removeItem('token'); } catch { unsavedToken = null; } },
+};
+
+/** The reload discards everything that the token has fetched. */
+export function signOut() {
+  savedToken.clear();
+  location.reload();
+}
+
+/** Fails with a sentence for the user, and with the HTTP status if there is one. */
 export async function api(path, values) {
+  const token = savedToken.get();
+  // The first header keeps the browser from asking for a password itself.
+  const headers = {'X-Requested-With': 'XMLHttpRequest', ...(token && {Authorization: `Bearer ${token}`})};
   let response, answer;
   try {
-    response = await fetch(location.origin + address(`/api/v1/${path}`, values), {signal: AbortSignal.timeout(TIMEOUT_MILLIS)});
+    response = await fetch(location.origin + address(`/api/v1/${path}`, values), {headers, signal: AbortSignal.timeout(TIMEOUT_MILLIS)});
     answer = JSON.parse(await response.text(), exactIntegers);
   } catch {
     throw new Error('The node is not responding.');
   }
-  if (!response.ok) throw new Error(`${answer.error[0].toUpperCase()}${answer.error.slice(1)}.`);
+  // The token was revoked or has lost rights. The page starts over with what is left.
+  if (response.status === 401 && path !== 'session') location.reload();
+  if (!response.ok) throw Object.assign(new Error(`${answer.error[0].toUpperCase()}${answer.error.slice(1)}.`), {status: response.status});
   return answer;
 }
 

@@ -4,9 +4,11 @@ import {groupList, kafkaGroupList, partitionLink} from './groups.js';
 import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
 import {badge, column, count, el, empty, facts, failure, fill, link, numeric, problems, retention, tiles, total} from './look.js';
 import {segmentList} from './map.js';
+import {nodeName} from './overview.js';
 import {api, params, Poller, topicAddress} from './router.js';
 
-const missing = row => row.missingReplicas > 0 && badge(`${count(row.missingReplicas)} missing`, 'bad');
+/** Shows the number of segment replicas that are missing, which is unrelated to the replicas per segment. */
+const missing = row => row.missingReplicas > 0 ? badge(count(row.missingReplicas), 'bad') : '0';
 
 export const topicList = () => new PagedList({path: 'topics', what: 'topic', none: empty('No topics yet. Create one:', 'walrus topic create events'), columns: [
   column('Topic', topic => link(topicAddress(topic.name), topic.name)),
@@ -14,7 +16,8 @@ export const topicList = () => new PagedList({path: 'topics', what: 'topic', non
   numeric('Partitions', topic => count(topic.partitions)),
   numeric('Segments', topic => count(topic.segmentCount)),
   numeric('Groups', topic => topic.groups > 0 ? link(topicAddress(topic.name, {tab: 'groups'}), count(topic.groups)) : '0'),
-  numeric('Replicas', topic => [missing(topic), count(topic.replicas)]),
+  numeric('Replicas', topic => count(topic.replicas)),
+  numeric('Missing replicas', missing),
   column('Retention', topic => retention(topic.retention)),
 ]});
 
@@ -32,8 +35,9 @@ const partitionList = topic => new PagedList({path: 'partitions', values: {topic
   numeric('Start offset', row => count(row.start)),
   numeric('End offset', row => count(row.end)),
   numeric('Segments', row => count(row.segmentCount)),
-  column('Leader', row => `node ${row.leader}`),
-  column('Replica nodes', row => [row.replicas.join(', '), missing(row)]),
+  column('Leader', row => nodeName(row.leader)),
+  column('Replica nodes', row => row.replicas.join(', ')),
+  numeric('Missing replicas', missing),
 ]});
 
 function settings() {
@@ -66,10 +70,17 @@ export function topicPage(name) {
   const poller = new Poller(() => api('cluster/topic', {topic: name}), answer => {
     topic = answer;
     fill(warnings, problems(topic));
+    tabs.hidden = body.hidden = false;
     fill(figures, tiles([[total(topic, 'entries'), 'entries'], [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
-      [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [[count(topic.replicas), missing(topic)], topic.replicas === 1 ? 'replica' : 'replicas'], [retention(topic.retention), 'retention']]));
+      [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
+      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [retention(topic.retention), 'retention']]));
     if (view) view.onTopic?.(topic); else showTab();
-  }, error => fill(warnings, failure(error, topic !== null)), REFRESH_MILLIS);
+  }, error => {
+    const isGone = error.status === 404;
+    tabs.hidden = body.hidden = isGone;
+    if (isGone) fill(figures);
+    fill(warnings, failure(error, topic !== null && !isGone));
+  }, REFRESH_MILLIS);
 
   function showTab() {
     const wanted = TABS.has(params().get('tab')) ? params().get('tab') : 'entries';

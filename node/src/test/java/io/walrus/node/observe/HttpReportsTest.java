@@ -7,6 +7,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** What the HTTP port tells, from a node with knobs. */
@@ -19,7 +20,11 @@ class HttpReportsTest {
                     status,
                     new NodeMetrics(status, events),
                     events,
-                    new KafkaGroupLags(List::of, (request, answer) -> {}),
+                    new ReaderLags(
+                            status,
+                            List::of,
+                            () -> CompletableFuture.completedStage(List.of()),
+                            (request, answer) -> {}),
                     () -> 0);
 
     @Test

@@ -3,6 +3,7 @@ package io.walrus.node.observe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.group.GroupReport;
+import io.walrus.protocol.KafkaLag;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,18 +32,21 @@ class MetricNamesTest {
         Pattern.compile("# TYPE (walrus_\\S+) (\\S+)")
                 .matcher(
                         metrics.page(
-                                List.of(new CursorLag("t", CursorLag.SHARED, 1, 0, 7)),
+                                List.of(new ReaderLags.Cursor("t", ReaderLags.SHARED, 1, 0, 7)),
                                 List.of(
                                         new GroupReport(
                                                 "t", "g", 1, 0, 0, 2, 3, 4, 5, 0, 6, 1, 0, 9,
-                                                "dead", false)),
+                                                "dead", false, null, null)),
                                 List.of(
-                                        new KafkaGroupLag(
+                                        new KafkaLag(
                                                 "g",
                                                 "t",
                                                 List.of(
-                                                        new KafkaGroupLag.Offset(
-                                                                0, 1, OptionalLong.of(3)))))))
+                                                        new KafkaLag.Position(
+                                                                0,
+                                                                OptionalLong.of(1),
+                                                                OptionalLong.of(3),
+                                                                OptionalLong.of(2)))))))
                 .results()
                 .forEach(type -> served.put(type.group(1), type.group(2)));
         Map<String, String> declared = new HashMap<>();

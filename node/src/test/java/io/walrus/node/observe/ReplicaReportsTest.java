@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** What a node of three tells about replicas, wherever it is asked. */
@@ -33,7 +34,11 @@ class ReplicaReportsTest {
                     status,
                     metrics,
                     events,
-                    new KafkaGroupLags(List::of, (request, answer) -> {}),
+                    new ReaderLags(
+                            status,
+                            List::of,
+                            () -> CompletableFuture.completedStage(List.of()),
+                            (request, answer) -> {}),
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(

@@ -88,6 +88,14 @@ final class Coordinators implements AutoCloseable {
         this.outcomes = outcomes;
         this.shardBytesMax = shardBytesMax;
         this.thread = thread;
+        offsets.reports()
+                .describeWith(
+                        log ->
+                                run(
+                                        log,
+                                        shard ->
+                                                CompletableFuture.completedStage(
+                                                        GroupDescriptions.of(shard))));
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
                 log -> {

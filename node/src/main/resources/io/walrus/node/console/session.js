@@ -1,0 +1,54 @@
+// Signing in and out. The token stays in this tab, and only this page's own requests carry it.
+import {byId, el, fill, warning} from './look.js';
+import {api, savedToken, signOut} from './router.js';
+
+const RETRY_MILLIS = 2000;
+
+/** Resolves to what the viewer may see, once the node has accepted a token or needs none. */
+export async function signIn() {
+  for (;;) {
+    try {
+      return welcome(await api('session'));
+    } catch (error) {
+      if (error.status === 401) return welcome(await askForToken());
+      fill(byId('sentence'), `${error.message} This page will reconnect automatically.`);
+      await new Promise(resolve => setTimeout(resolve, RETRY_MILLIS));
+    }
+  }
+}
+
+function askForToken() {
+  const say = text => fill(byId('sign-in-problem'), text && warning(text));
+  say(savedToken.get() && 'You were signed out, because this node no longer accepts your token.');
+  savedToken.clear();
+  document.body.classList.add('signed-out');
+  byId('plain-http').hidden = isSecureContext;
+  byId('token').focus();
+  return new Promise(resolve => byId('sign-in').addEventListener('submit', async event => {
+    event.preventDefault();
+    const token = byId('token').value.trim();
+    if (!/^[ -~]+$/.test(token)) {
+      say('This is not a token. Paste the line that "walrus token" printed.');
+      return;
+    }
+    savedToken.set(token);
+    try {
+      resolve(await api('session'));
+    } catch (error) {
+      savedToken.clear();
+      say(error.status === 401 ? 'This node does not know that token, or the token may not read any topic.' : error.message);
+    }
+  }));
+}
+
+function welcome(viewer) {
+  document.body.classList.remove('signed-out');
+  byId('token').value = '';
+  document.querySelector('header nav a[href="/"]').hidden = !viewer.seesAll;
+  if (viewer.name !== undefined) {
+    // A browser that has stored the token as a password sends it by itself, and cannot be made to stop.
+    byId('viewer').replaceChildren(el('p', {}, 'Signed in as ', el('b', {}, viewer.name)),
+      savedToken.get() ? el('button', {type: 'button', id: 'sign-out', onclick: signOut}, 'Sign out') : '');
+  }
+  return viewer;
+}
