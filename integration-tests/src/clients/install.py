@@ -3,15 +3,29 @@
 import configparser
 import functools
 import re
+import shlex
 import shutil
 import sys
+from pathlib import Path
 
-from shell import BUILD, ROOT, SOURCES, run
+from shell import BUILD, ROOT, SOURCES, Command, run
 
 VERSIONS = configparser.ConfigParser()
 VERSIONS.optionxform = str
 VERSIONS.read(SOURCES / "versions.ini")
 KAFKA_VERSION = re.search(r"<kafka.version>(.+?)<", (ROOT / "pom.xml").read_text())[1]
+
+# The scripts of Kafka's distribution that tests call, and their main classes.
+KAFKA_SCRIPTS = {
+    "connect-mirror-maker.sh": "org.apache.kafka.connect.mirror.MirrorMaker",
+    "kafka-acls.sh": "org.apache.kafka.tools.AclCommand",
+    "kafka-configs.sh": "kafka.admin.ConfigCommand",
+    "kafka-console-consumer.sh": "org.apache.kafka.tools.consumer.ConsoleConsumer",
+    "kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+    "kafka-get-offsets.sh": "org.apache.kafka.tools.GetOffsetShell",
+    "kafka-run-class.sh": "",
+    "kafka-topics.sh": "org.apache.kafka.tools.TopicCommand",
+}
 
 
 class MissingTool(Exception):
@@ -23,17 +37,17 @@ def require(tool, purpose):
         raise MissingTool(f"{purpose} needs '{tool}' on the PATH; install it, or name the clients to run")
 
 
-def install(name, commands):
-    """Runs the commands in a new directory, unless the same commands have succeeded there before."""
+def install(name: str, commands: list[Command], inputs: str = "") -> Path:
+    """Runs the commands in a new directory, unless they have succeeded there before with the same inputs."""
     directory = BUILD / name
     stamp = directory / "installed"
-    if not (stamp.exists() and stamp.read_text() == str(commands)):
+    if not (stamp.exists() and stamp.read_text() == str(commands) + inputs):
         print(f"installing {directory}", flush=True)
         shutil.rmtree(directory, ignore_errors=True)
         directory.mkdir(parents=True)
         for command in commands:
             run(command, cwd=directory, timeout=900)
-        stamp.write_text(str(commands))
+        stamp.write_text(str(commands) + inputs)
     return directory
 
 
@@ -53,6 +67,34 @@ def go(package):
         shutil.copytree(SOURCES / "drivers" / source, directory / source, dirs_exist_ok=True)
     run(["go", "build", "-mod=mod", "-buildvcs=false", "-o", "bin/", f"./{package}"], cwd=directory, timeout=900)
     return [directory / "bin" / package]
+
+
+def go_tests(name: str, module: str, package: str, *flags: str) -> tuple[Path, Path]:
+    """Compiles the tests of a package. Returns their program, and the directory in which it must run."""
+    require("go", name)
+    directory = install(f"suite-{name}", [
+        ["go", "mod", "init", "suite"], ["go", "get", "-t", f"{package}@{VERSIONS['go'][module]}"],
+        ["go", "test", "-mod=mod", "-vet=off", *flags, "-c", "-o", "tests", package],
+        ["sh", "-c", f"go list -mod=mod -f '{{{{.Dir}}}}' {package} > sources"]])
+    return directory / "tests", Path((directory / "sources").read_text().strip())
+
+
+def toxiproxy() -> Path:
+    require("go", "toxiproxy")
+    package = f"github.com/Shopify/toxiproxy/v2/cmd/server@{VERSIONS['suites']['toxiproxy']}"
+    return install("toxiproxy", [["env", f"GOBIN={BUILD / 'toxiproxy'}", "go", "install", package]]) / "server"
+
+
+def librdkafka_tests() -> Path:
+    """Builds librdkafka from the source in Confluent's npm package, and returns the directory of its tests."""
+    for tool in ("npm", "make", "cc", "c++"):
+        require(tool, "librdkafka")
+    package = f"@confluentinc/kafka-javascript@{VERSIONS['suites']['@confluentinc/kafka-javascript']}"
+    return install("suite-librdkafka", [
+        ["npm", "pack", package], ["sh", "-c", "tar xzf *.tgz --strip-components=3 package/deps/librdkafka"],
+        ["./configure", "--no-download", "--disable-curl", "--disable-gssapi", "--disable-optimization",
+         "--disable-debug-symbols"],
+        ["make", "-j2", "libs"], ["make", "-j2", "-C", "tests", "build"]]) / "tests"
 
 
 def node(script):
@@ -78,10 +120,28 @@ def kcat():
 
 
 @functools.cache
-def java():
+def java() -> list[str]:
     """Returns a java command that has Kafka's tools, Streams and Connect on its class path."""
     require("mvn", "Kafka's own tools")
-    directory = install("kafka", [["mvn", "-B", "-q", "-f", SOURCES / "kafka/pom.xml", "dependency:copy-dependencies",
-                                   f"-Dkafka.version={KAFKA_VERSION}", f"-DoutputDirectory={BUILD / 'kafka'}"]])
+    pom = SOURCES / "kafka/pom.xml"
+    directory = install("kafka", [["mvn", "-B", "-q", "-f", pom, "dependency:copy-dependencies",
+                                   f"-Dkafka.version={KAFKA_VERSION}", f"-DoutputDirectory={BUILD / 'kafka'}"]],
+                        inputs=pom.read_text())
     return ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{directory}/*"]
+
+
+@functools.cache
+def kafka_home() -> Path:
+    """Returns a directory that is laid out like Kafka's distribution, with bin/ and libs/."""
+    *command, jars = java()
+    home = install("kafka-home", [["mkdir", "bin"], ["ln", "-s", BUILD / "kafka", "libs"]])
+    for name, main in KAFKA_SCRIPTS.items():
+        class_path = shlex.quote(jars) + '"${CLASSPATH:+:$CLASSPATH}"'
+        write_script(home / "bin" / name, f'#!/bin/sh\nexec {shlex.join(command)} {class_path} {main} "$@"\n')
+    return home
+
+
+def write_script(path: Path, text: str) -> None:
+    path.write_text(text)
+    path.chmod(0o755)

@@ -1,51 +1,194 @@
-"""Starts the Walrus nodes that the clients connect to."""
+"""Starts the Walrus nodes and Kafka brokers that the clients connect to."""
 
+import contextlib
 import hashlib
 import json
-import re
 import secrets
-import shutil
-from dataclasses import dataclass
+import subprocess
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Protocol
 
-from shell import BUILD, background, eventually
+import install
+from shell import Command, background, eventually, free_port, lines, run, scratch
 
 USER = "clients"
-
-# Tiny segments make every check cross rollovers, and with them changes of leader.
-ENVIRONMENT = {
-    "WALRUS_MAX_SEGMENT_ENTRIES": "100",
-    "WALRUS_MONITOR_CHECK_MS": "200",
-    "WALRUS_WARM_UP": "0",
-    "WALRUS_BUSY_POLL": "0",
-    "JDK_JAVA_OPTIONS": "-Xmx512m",
-}
+ENVIRONMENT = {"WALRUS_WARM_UP": "0", "WALRUS_BUSY_POLL": "0", "JDK_JAVA_OPTIONS": "-Xmx512m"}
 
 
 @dataclass(frozen=True)
 class Cluster:
     bootstrap: str
     password: str = ""
+    mechanism: str = "PLAIN"
 
 
-def start_walrus(walrus, servers):
-    """Returns a cluster of three nodes, and a single node that requires SASL. They stop with the ExitStack."""
-    data = BUILD / "data"
-    shutil.rmtree(data, ignore_errors=True)
-    data.mkdir(parents=True)
+@dataclass(frozen=True)
+class Layout:
+    """The cluster that a test needs, in terms that Walrus and Kafka share. Broker N listens on ports[N - 1]."""
 
-    def start(name, *flags, **environment):
-        command = [*walrus, "node", "--data-dir", data / name, "--client-port", 0, "--raft-port", 0, "--kafka-port", 0]
-        process, log = servers.enter_context(background([*command, *flags], name, ENVIRONMENT | environment))
-        eventually(lambda: "stop it with" in log.read_text() or process.poll() is not None, True, timeout=120)
-        assert process.poll() is None, f"{name} did not start:\n{log.read_text()}"
-        return dict(re.findall(r"^\s+(kafka|raft)\s+(\S+:\d+)", log.read_text(), re.MULTILINE))
+    ports: Sequence[int]
+    advertised: Sequence[str] = ()
+    partitions: int = 1
+    auto_create: bool = True
+    racks: bool = False
+    rebalance_delay_millis: int = 0
+    # Small segments make a test cross rollovers, and with them changes of leader. Kafka ignores this.
+    segment_entries: int | None = None
+    # A further port, on which these users log in with their passwords.
+    sasl_port: int | None = None
+    users: Mapping[str, str] = field(default_factory=dict)
 
-    nodes = [start("node1")]
-    nodes += [start(f"node{n}", "--node-id", n, "--join", nodes[0]["raft"]) for n in (2, 3)]
+    @property
+    def bootstrap(self) -> str:
+        return ",".join(self.advertised or [f"127.0.0.1:{port}" for port in self.ports])
 
+    def address(self, broker: int) -> str:
+        return self.bootstrap.split(",")[broker - 1]
+
+
+class Server:
+    """A server process that can be stopped and started again. Each start has a log of its own."""
+
+    def __init__(self, name: str, command: Command, ready: str, environment: Mapping[str, object] | None = None):
+        self.name = name
+        self.command = command
+        self.ready = ready
+        self.environment = {key: str(value) for key, value in (environment or {}).items()}
+        self.running = contextlib.ExitStack()
+        self.starts: list[tuple[subprocess.Popen[bytes], Path]] = []
+
+    def launch(self) -> None:
+        if not self.starts or self.starts[-1][0].poll() is not None:
+            log_name = f"{self.name}-{len(self.starts) + 1}" if self.starts else self.name
+            self.starts.append(self.running.enter_context(background(self.command, log_name, self.environment)))
+
+    def await_ready(self) -> None:
+        process, log = self.starts[-1]
+        eventually(lambda: self.ready in log.read_text() or process.poll() is not None, True, timeout=240)
+        assert process.poll() is None, f"{self.name} did not start:\n{log.read_text()[-4000:]}"
+
+    def stop(self) -> None:
+        process, _ = self.starts[-1]
+        process.terminate()
+        process.wait(120)
+
+    def output(self) -> str:
+        return "".join(log.read_text() for _, log in self.starts)
+
+
+def start_all(group: Sequence[Server], servers: contextlib.ExitStack) -> None:
+    for server in group:
+        servers.enter_context(server.running)
+        server.launch()
+    for server in group:
+        server.await_ready()
+
+
+class Product(Protocol):
+    def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
+        """Starts an empty cluster that stops with the ExitStack, and returns its brokers in the order of their ids."""
+
+
+class Walrus:
+    def __init__(self, command: Command):
+        self.command = command
+
+    def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
+        data = scratch(name)
+        environment: dict[str, object] = {"WALRUS_KAFKA_PARTITIONS": layout.partitions,
+                                          "WALRUS_KAFKA_AUTO_CREATE": str(layout.auto_create).lower(),
+                                          "WALRUS_KAFKA_REBALANCE_DELAY_MILLIS": layout.rebalance_delay_millis}
+        if layout.segment_entries:
+            environment |= {"WALRUS_MAX_SEGMENT_ENTRIES": layout.segment_entries, "WALRUS_MONITOR_CHECK_MS": 200}
+
+        def node(label: str, port: int, raft_port: int, *flags: object, **more: object) -> Server:
+            command = [*self.command, "node", "--data-dir", data / label, "--client-port", free_port(),
+                       "--raft-port", raft_port, "--kafka-port", port, *flags]
+            return Server(f"{name}/{label}", command, "stop it with", ENVIRONMENT | environment | more)
+
+        first_raft_port = free_port()
+        nodes = [node(f"node{n}", port, first_raft_port if n == 1 else free_port(), "--node-id", n,
+                      "--kafka-advertise", layout.address(n), *(["--zone", n] if layout.racks else []),
+                      *(["--join", f"127.0.0.1:{first_raft_port}"] if n > 1 else []))
+                 for n, port in enumerate(layout.ports, 1)]
+        others = nodes[1:]
+        if layout.sasl_port:
+            # A node has one Kafka port, so the one that requires SASL belongs to a cluster of its own.
+            tokens = data / "tokens.json"
+            tokens.write_text(json.dumps({"tokens": [token_entry(*user) for user in layout.users.items()]}))
+            others.append(node("secured", layout.sasl_port, free_port(), "--tokens", tokens,
+                               WALRUS_CLUSTER_SECRET=secrets.token_hex(32)))
+        start_all(nodes[:1], servers)
+        start_all(others, servers)
+        return nodes
+
+
+def token_entry(user: str, password: str) -> dict[str, object]:
+    return {"name": user, "sha256": hashlib.sha256(password.encode()).hexdigest(),
+            "read": ["*"], "write": ["*"], "admin": ["*"]}
+
+
+class Kafka:
+    """Apache Kafka, whose behaviour is the reference. Broker 1 is also the controller."""
+
+    def __init__(self) -> None:
+        self.java = [*install.java(), "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info"]
+
+    def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
+        data = scratch(name)
+        controller = f"127.0.0.1:{free_port()}"
+        cluster_id = secrets.token_hex(11)
+        credentials = [f"--add-scram=SCRAM-SHA-{bits}=[name={user},password={password}]"
+                       for user, password in layout.users.items() for bits in (256, 512)]
+        brokers = []
+        for n in range(1, len(layout.ports) + 1):
+            config = data / f"broker{n}.properties"
+            settings = self.settings(n, layout, controller) | {"log.dirs": data / f"broker{n}"}
+            config.write_text(lines(f"{key}={value}" for key, value in settings.items()))
+            run([*self.java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", config, *credentials])
+            brokers.append(Server(f"{name}/broker{n}", [*self.java, "kafka.Kafka", config], "Kafka Server started"))
+        start_all(brokers, servers)
+        return brokers
+
+    @staticmethod
+    def settings(n: int, layout: Layout, controller: str) -> dict[str, object]:
+        replicas = min(3, len(layout.ports))
+        sasl = f",SASL_PLAINTEXT://127.0.0.1:{layout.sasl_port}" if layout.sasl_port and n == 1 else ""
+        passwords = " ".join(f'user_{user}="{password}"' for user, password in layout.users.items())
+        login = "listener.name.sasl_plaintext.{}.sasl.jaas.config".format
+        return {
+            "node.id": n,
+            "process.roles": "broker,controller" if n == 1 else "broker",
+            "controller.quorum.voters": f"1@{controller}",
+            "controller.listener.names": "CONTROLLER",
+            "listeners": f"PLAINTEXT://127.0.0.1:{layout.ports[n - 1]}{sasl}"
+                         + (f",CONTROLLER://{controller}" if n == 1 else ""),
+            "advertised.listeners": f"PLAINTEXT://{layout.address(n)}{sasl}",
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+            "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+            login("plain"): f"org.apache.kafka.common.security.plain.PlainLoginModule required {passwords};",
+            login("scram-sha-256"): "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+            login("scram-sha-512"): "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+            "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found": "true",
+            "group.initial.rebalance.delay.ms": layout.rebalance_delay_millis,
+            "num.partitions": layout.partitions,
+            "auto.create.topics.enable": str(layout.auto_create).lower(),
+            "default.replication.factor": replicas,
+            "offsets.topic.replication.factor": replicas,
+            "offsets.topic.num.partitions": 3,
+            "transaction.state.log.replication.factor": replicas,
+            "transaction.state.log.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": replicas,
+            "share.coordinator.state.topic.min.isr": 1,
+        } | ({"broker.rack": n} if layout.racks else {})
+
+
+def start_for_clients(walrus: Walrus, servers: contextlib.ExitStack) -> tuple[Cluster, Cluster]:
+    """Returns a cluster of three nodes with tiny segments, and a single node that requires SASL."""
     token = secrets.token_hex(32)
-    entry = {"name": USER, "sha256": hashlib.sha256(token.encode()).hexdigest()}
-    tokens = data / "tokens.json"
-    tokens.write_text(json.dumps({"tokens": [entry | {"read": ["*"], "write": ["*"], "admin": ["*"]}]}))
-    secured = start("secured", "--tokens", tokens, WALRUS_CLUSTER_SECRET=secrets.token_hex(32))
-    return Cluster(",".join(node["kafka"] for node in nodes)), Cluster(secured["kafka"], token)
+    layout = Layout([free_port() for _ in range(3)], segment_entries=100, sasl_port=free_port(), users={USER: token})
+    walrus.start("walrus", layout, servers)
+    return Cluster(layout.bootstrap), Cluster(f"127.0.0.1:{layout.sasl_port}", token)

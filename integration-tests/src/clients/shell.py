@@ -1,16 +1,37 @@
 """Paths, child processes and assertions that all checks share."""
 
 import contextlib
+import ctypes
 import os
+import shutil
 import socket
+import struct
 import subprocess
+import sys
 import time
+import urllib.request
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 SOURCES = Path(__file__).resolve().parent
 ROOT = SOURCES.parents[2]
 BUILD = ROOT / "integration-tests/target/clients"
 TIMEOUT_SECONDS = 90
+
+# The words of a command may be paths and numbers too.
+Command = Sequence[object]
+
+
+def lines(items: Iterable[object]) -> str:
+    return "".join(f"{item}\n" for item in items)
+
+
+def scratch(name: str) -> Path:
+    """Returns an empty directory."""
+    directory = BUILD / "scratch" / name
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    return directory
 
 
 def attempt(command, stdin="", env=None, cwd=None, timeout=TIMEOUT_SECONDS):
@@ -71,6 +92,35 @@ def eventually(read, expected, timeout=30):
     expect(actual, expected)
 
 
-def free_port():
+def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as server:
         return server.getsockname()[1]
+
+
+def http_status(method: str, url: str, body: bytes | None = None) -> int | str:
+    """Calls a local server, bypassing any proxy, and returns its status or the reason for a failure."""
+    request = urllib.request.Request(url, body, {"Content-Type": "application/json"}, method=method)
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as reply:
+            return int(reply.status)
+    except OSError as failure:
+        return str(failure)
+
+
+def isolate_network() -> None:
+    """Moves this process into a new network namespace, so that it and its children can reach only each other."""
+    if sys.platform != "linux":
+        sys.exit(f"the suites need a network namespace, which only Linux has; this is {sys.platform}")
+    import fcntl
+
+    clone_newnet, clone_newuser, siocsifflags, iff_up = 0x40000000, 0x10000000, 0x8914, 1
+    user, group = os.geteuid(), os.getegid()
+    if ctypes.CDLL(None, use_errno=True).unshare(clone_newnet | (clone_newuser if user else 0)) != 0:
+        sys.exit(f"cannot create a network namespace for the suites: {os.strerror(ctypes.get_errno())}; "
+                 "allow unprivileged user namespaces, or run them as root")
+    if user:
+        Path("/proc/self/setgroups").write_text("deny")
+        Path("/proc/self/uid_map").write_text(f"{user} {user} 1")
+        Path("/proc/self/gid_map").write_text(f"{group} {group} 1")
+    with socket.socket() as handle:
+        fcntl.ioctl(handle, siocsifflags, struct.pack("16sH22x", b"lo", iff_up))

@@ -3,25 +3,12 @@
 import collections
 import contextlib
 import json
-import shutil
-import urllib.request
 
 import install
 from driver_checks import AUTHENTICATION_ERROR, CODECS, TRANSACTION_ERROR
 from servers import USER, Cluster
-from shell import BUILD, SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, refusal, run
-
-
-def lines(items):
-    return "".join(f"{item}\n" for item in items)
-
-
-def scratch(name):
-    """Returns an empty directory."""
-    directory = BUILD / "scratch" / name
-    shutil.rmtree(directory, ignore_errors=True)
-    directory.mkdir(parents=True)
-    return directory
+from shell import (SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, http_status, lines,
+                   refusal, run, scratch)
 
 
 class Kcat:
@@ -243,18 +230,10 @@ class Connect(KafkaTools):
         config = directory / "worker.properties"
         config.write_text(lines(settings))
 
-        def status(path, body=None):
-            request = urllib.request.Request(url + path, body, {"Content-Type": "application/json"},
-                                             method="PUT" if body else "GET")
-            try:
-                with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as reply:
-                    return reply.status
-            except OSError as failure:
-                return str(failure)
-
         command = [*self.java, "org.apache.kafka.connect.cli.ConnectDistributed", config]
         with background(command, "connect") as (process, _):
-            eventually(lambda: status("/health"), 200, TIMEOUT_SECONDS)
-            yield lambda connector: expect(status("/connectors/file/config", json.dumps(connector).encode()), 201)
+            eventually(lambda: http_status("GET", f"{url}/health"), 200, TIMEOUT_SECONDS)
+            yield lambda connector: expect(
+                http_status("PUT", f"{url}/connectors/file/config", json.dumps(connector).encode()), 201)
             process.terminate()
             process.wait(TIMEOUT_SECONDS)
