@@ -1,7 +1,9 @@
 """Starts the Walrus nodes and Kafka brokers that the clients connect to."""
 
+import base64
 import contextlib
 import hashlib
+import hmac
 import json
 import secrets
 import subprocess
@@ -117,7 +119,7 @@ class Walrus:
         if layout.sasl_port:
             # A node has one Kafka port, so the one that requires SASL belongs to a cluster of its own.
             tokens = data / "tokens.json"
-            tokens.write_text(json.dumps({"tokens": [token_entry(*user) for user in layout.users.items()]}))
+            tokens.write_text(json.dumps(tokens_file(layout.users)))
             others.append(node("secured", layout.sasl_port, free_port(), "--tokens", tokens,
                                WALRUS_CLUSTER_SECRET=secrets.token_hex(32)))
         start_all(nodes[:1], servers)
@@ -125,9 +127,22 @@ class Walrus:
         return nodes
 
 
-def token_entry(user: str, password: str) -> dict[str, object]:
-    return {"name": user, "sha256": hashlib.sha256(password.encode()).hexdigest(),
-            "read": ["*"], "write": ["*"], "admin": ["*"]}
+def tokens_file(users: Mapping[str, str]) -> dict[str, object]:
+    """Gives each user all rights, with a password that is both a token and a SCRAM password."""
+    hashes = {user: hashlib.sha256(password.encode()).hexdigest() for user, password in users.items()}
+    return {"tokens": [{"name": user, "sha256": hashes[user], "read": ["*"], "write": ["*"], "admin": ["*"]}
+                       for user in users],
+            "scram": {user: {"token": hashes[user], "SCRAM-SHA-256": scram_verifier("sha256", password),
+                             "SCRAM-SHA-512": scram_verifier("sha512", password)} for user, password in users.items()}}
+
+
+def scram_verifier(digest: str, password: str) -> str:
+    """Returns ITERATIONS:SALT$STORED_KEY:SERVER_KEY, with the keys of RFC 5802."""
+    salt = secrets.token_bytes(16)
+    salted = hashlib.pbkdf2_hmac(digest, password.encode(), salt, 4096)
+    stored_key = hashlib.new(digest, hmac.digest(salted, b"Client Key", digest)).digest()
+    server_key = hmac.digest(salted, b"Server Key", digest)
+    return "4096:{}${}:{}".format(*(base64.b64encode(part).decode() for part in (salt, stored_key, server_key)))
 
 
 class Kafka:
