@@ -30,6 +30,15 @@ final class KafkaWriter implements RecordProducer.Route {
 
     private static final Reply UNKNOWN = new Reply.Err(ErrorCode.UNKNOWN, "no place is known");
 
+    /** What a batch says about its producer. */
+    record Numbers(long id, int epoch, int sequence) {
+        static final Numbers NONE =
+                new Numbers(
+                        RecordBatch.NO_PRODUCER_ID,
+                        RecordBatch.NO_PRODUCER_EPOCH,
+                        RecordBatch.NO_SEQUENCE);
+    }
+
     private final KafkaPartition partition;
     private final Timeline time;
     private long producerId = RecordBatch.NO_PRODUCER_ID;
@@ -69,7 +78,7 @@ final class KafkaWriter implements RecordProducer.Route {
             return Future.succeededFuture(UNKNOWN);
         }
         KafkaLink link = leader.get();
-        return send(link, batch, producerId)
+        return send(link, batch, new Numbers(producerId, 0, (int) batch.sequence))
                 .map(
                         result -> {
                             if (result.errorCode() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code()) {
@@ -99,7 +108,7 @@ final class KafkaWriter implements RecordProducer.Route {
         KafkaLink link = partition.connectToAny();
         List<Future<PartitionProduceResponse>> results = new ArrayList<>();
         for (int left = time.between(1, 6); left > 0; left--) {
-            results.add(send(link, partition.records.newUnnumbered(), RecordBatch.NO_PRODUCER_ID));
+            results.add(send(link, partition.records.newUnnumbered(), Numbers.NONE));
         }
         return Future.all(results)
                 .onSuccess(
@@ -112,7 +121,7 @@ final class KafkaWriter implements RecordProducer.Route {
     /** Sends one record to any node, once, and completes with the answer. */
     Future<Errors> sendAlone(TopicRecord record) {
         KafkaLink link = partition.connectToAny();
-        return send(link, new RecordProducer.Batch(record), RecordBatch.NO_PRODUCER_ID)
+        return send(link, new RecordProducer.Batch(record), Numbers.NONE)
                 .onSuccess(result -> link.close())
                 .map(result -> Errors.forCode(result.errorCode()));
     }
@@ -128,12 +137,12 @@ final class KafkaWriter implements RecordProducer.Route {
                 () -> "the batches of one connection got the offsets " + offsets);
     }
 
-    private Future<PartitionProduceResponse> send(
-            KafkaLink link, RecordProducer.Batch batch, long id) {
+    Future<PartitionProduceResponse> send(
+            KafkaLink link, RecordProducer.Batch batch, Numbers numbers) {
         var data =
                 new ProduceRequestData.PartitionProduceData()
                         .setIndex(partition.index)
-                        .setRecords(encode(batch, id));
+                        .setRecords(encode(batch, numbers));
         var request = new ProduceRequestData().setAcks((short) -1);
         request.topicData()
                 .add(
@@ -161,8 +170,7 @@ final class KafkaWriter implements RecordProducer.Route {
         return result;
     }
 
-    private MemoryRecords encode(RecordProducer.Batch batch, long id) {
-        boolean isNumbered = id != RecordBatch.NO_PRODUCER_ID;
+    private MemoryRecords encode(RecordProducer.Batch batch, Numbers numbers) {
         try (MemoryRecordsBuilder builder =
                 MemoryRecords.builder(
                         ByteBuffer.allocate(256),
@@ -171,9 +179,9 @@ final class KafkaWriter implements RecordProducer.Route {
                         TimestampType.CREATE_TIME,
                         0,
                         RecordBatch.NO_TIMESTAMP,
-                        id,
-                        isNumbered ? 0 : RecordBatch.NO_PRODUCER_EPOCH,
-                        isNumbered ? (int) batch.sequence : RecordBatch.NO_SEQUENCE)) {
+                        numbers.id(),
+                        (short) numbers.epoch(),
+                        numbers.sequence())) {
             for (TopicRecord record : batch.records) {
                 builder.append(
                         record.timestampMillis(),

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -291,6 +292,14 @@ final class RecordClients {
     /** The record that has been read at a topic offset. */
     Optional<TopicRecord> recordAt(long offset) {
         return Optional.ofNullable(seen.get(offset)).map(Seen::record);
+    }
+
+    /** The topic offset at which the first record of a batch has been read. */
+    OptionalLong offsetOf(RecordProducer.Batch batch) {
+        return seen.entrySet().stream()
+                .filter(entry -> entry.getValue().record().equals(batch.records.get(0)))
+                .mapToLong(Map.Entry::getKey)
+                .findFirst();
     }
 
     Optional<CursorPosition> placeOf(long offset) {

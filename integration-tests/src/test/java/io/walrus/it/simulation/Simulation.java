@@ -39,6 +39,7 @@ final class Simulation {
     private final List<Workers> groups = new ArrayList<>();
     private final List<RecordClients> partitions = new ArrayList<>();
     private final List<KafkaPartition> kafka = new ArrayList<>();
+    private final List<KafkaEpochs> impatient = new ArrayList<>();
     private final Optional<Backups> backups;
 
     private Simulation(Timeline time, boolean hasBackups) {
@@ -118,6 +119,7 @@ final class Simulation {
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
         partitions.forEach(RecordClients::check);
         kafka.forEach(KafkaPartition::check);
+        impatient.forEach(KafkaEpochs::check);
         cluster.awaitUnusedMemory();
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)
@@ -240,6 +242,12 @@ final class Simulation {
         var writer = new KafkaWriter(kafka.get(0));
         clients.repeat(900, shared.newProducer(writer)::send);
         clients.repeat(3_000, writer::sendUnnumbered);
+        if (time.chance(0.6)) {
+            var producer = new KafkaEpochs(kafka.get(0));
+            impatient.add(producer);
+            clients.repeat(1_200, producer::send);
+            clients.repeat(2_000, producer::sendLate);
+        }
         for (KafkaPartition partition : kafka) {
             KafkaReader reader = partition.newReader();
             if (time.chance(0.5)) {

@@ -21,6 +21,7 @@ import java.util.random.RandomGenerator;
 public final class SocketlessListener {
 
     private final KafkaVerticle.Shared shared;
+    private int connections;
 
     public SocketlessListener(
             KafkaFrontEnd.Node node,
@@ -52,6 +53,7 @@ public final class SocketlessListener {
         private final Consumer<ByteBuffer> sent;
         private final Runnable closed;
         private final KafkaConnection connection;
+        private final int port = ++connections % 65_536;
         private final Deque<Runnable> unread = new ArrayDeque<>();
         private Consumer<ByteBuf> reader = ByteBuf::release;
         private boolean isReading = true;
@@ -96,7 +98,7 @@ public final class SocketlessListener {
 
         @Override
         public InetSocketAddress remoteAddress() {
-            return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         }
 
         @Override

@@ -76,6 +76,19 @@ public record AppendRequest(
                 payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, true);
     }
 
+    /** The same entries and numbers from another origin. */
+    public AppendRequest from(ProducerSequence.Origin origin) {
+        return new AppendRequest(
+                payloads,
+                isAtomic,
+                isForwarded,
+                segment,
+                first.from(origin),
+                topicId,
+                isRecords,
+                needsOffset);
+    }
+
     public int count() {
         return payloads.size();
     }

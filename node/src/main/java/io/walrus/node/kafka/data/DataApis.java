@@ -22,6 +22,7 @@ public final class DataApis {
     private final KafkaServices services;
     private final FetchReads reads;
     private final OffsetQueries offsets;
+    private final Pipelines pipelines;
 
     /** One for each event loop, which is where batches are converted. */
     private final Map<Thread, Decompression> decompressions = new ConcurrentHashMap<>();
@@ -29,6 +30,7 @@ public final class DataApis {
     public DataApis(KafkaServices services) {
         this.services = services;
         this.reads = new FetchReads(services);
+        this.pipelines = new Pipelines(services);
         this.offsets = new OffsetQueries(services);
     }
 
@@ -49,7 +51,7 @@ public final class DataApis {
     private CompletionStage<KafkaReply> produce(KafkaRequest request) {
         Decompression decompression =
                 decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
-        return new Produce(services, request, decompression).start();
+        return new Produce(services, request, decompression, pipelines).start();
     }
 
     /**

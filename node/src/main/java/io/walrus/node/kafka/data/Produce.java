@@ -30,7 +30,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -62,14 +61,10 @@ final class Produce {
     /** The first version whose reply can name the current leader. */
     private static final int VERSION_WITH_LEADERS = 10;
 
-    /** How long a batch waits for earlier ones that another node may still be forwarding. */
-    private static final long GAP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
-
-    private static final long GAP_PAUSE_MILLIS = 5;
-
     private final KafkaServices services;
     private final KafkaRequest request;
     private final Decompression decompression;
+    private final Pipelines pipelines;
     private final ProduceResponseData response = new ProduceResponseData();
     private final Deque<Unstarted> unstarted = new ArrayDeque<>();
     private final Set<PartitionProduceResponse> idempotent =
@@ -80,12 +75,20 @@ final class Produce {
     private long convertedBytes;
 
     private record Unstarted(
-            String topic, PartitionProduceData data, PartitionProduceResponse result) {}
+            String topic,
+            PartitionProduceData data,
+            PartitionProduceResponse result,
+            Pipelines.Turn turn) {}
 
-    Produce(KafkaServices services, KafkaRequest request, Decompression decompression) {
+    Produce(
+            KafkaServices services,
+            KafkaRequest request,
+            Decompression decompression,
+            Pipelines pipelines) {
         this.services = services;
         this.request = request;
         this.decompression = decompression;
+        this.pipelines = pipelines;
         this.partitions = new Partitions(services);
     }
 
@@ -102,7 +105,8 @@ final class Produce {
                 var result =
                         new PartitionProduceResponse().setIndex(batch.index()).setBaseOffset(-1);
                 topicResponse.partitionResponses().add(result);
-                unstarted.add(new Unstarted(topic.name(), batch, result));
+                Pipelines.Turn turn = pipelines.arrived(request, topic.name(), batch);
+                unstarted.add(new Unstarted(topic.name(), batch, result, turn));
             }
         }
         if (unstarted.stream().anyMatch(this::needsCurrentView)) {
@@ -170,7 +174,7 @@ final class Produce {
                         isSmall ? convertedBytes : NodeMemory.SMALL_BYTES_MAX);
         convertedBytes += batch.convertedBytes();
         if (reserved != null) {
-            appends.add(append(partition, batch, reserved, next.result()));
+            appends.add(append(partition, batch, reserved, next));
             return true;
         }
         request.holdsBack().accept(true);
@@ -186,7 +190,7 @@ final class Produce {
         try {
             partitions = new Partitions(services);
             TopicMetadata partition = partitionOf(next);
-            appends.add(append(partition, batch, granted, next.result()));
+            appends.add(append(partition, batch, granted, next));
         } catch (RuntimeException | Error thrown) {
             granted.close();
             refuse(next, thrown);
@@ -197,6 +201,7 @@ final class Produce {
     /** Anything but a refusal fails the request, once its other appends have ended. */
     private void refuse(Unstarted batch, Throwable thrown) {
         OutOfMemory.check(thrown);
+        batch.turn().end(false);
         if (thrown instanceof BatchRules.InvalidRecords invalid) {
             fail(
                     batch.result().setRecordErrors(invalid.records),
@@ -234,7 +239,8 @@ final class Produce {
             TopicMetadata partition,
             ProducedBatch.Measured measured,
             Reservation reserved,
-            PartitionProduceResponse result) {
+            Unstarted next) {
+        PartitionProduceResponse result = next.result();
         StoredTopic stored = StoredTopic.of(partition);
         return reserved.closeAfter(
                         () -> {
@@ -242,11 +248,11 @@ final class Produce {
                                     measured.convert(
                                             BatchRules.of(partition, services), decompression);
                             result.setLogStartOffset(TopicOffsets.startOf(partition));
-                            return store(
-                                    partition,
-                                    requestOf(batch, partition),
-                                    services.scheduler().nanoTime() + GAP_NANOS_MAX);
+                            return next.turn().store(partition, requestOf(batch, partition));
                         })
+                .whenComplete(
+                        (outcome, failure) ->
+                                next.turn().end(outcome instanceof AppendResult.Stored))
                 .thenCompose(
                         outcome ->
                                 report(stored, outcome, result)
@@ -254,36 +260,6 @@ final class Produce {
                                                 reported ->
                                                         withAppendTime(
                                                                 partition, outcome, result)));
-    }
-
-    /**
-     * A producer that has just learned of the leader may have earlier batches in flight at another
-     * node. This batch then arrives first, and is refused until they are stored.
-     */
-    private CompletionStage<AppendResult> store(
-            TopicMetadata partition, AppendRequest append, long gapDeadlineNanos) {
-        var settled = new CompletableFuture<AppendResult>();
-        services.router()
-                .append(partition.name(), append, (count, outcome) -> settled.complete(outcome));
-        return settled.thenCompose(
-                outcome ->
-                        outcome instanceof AppendResult.Failed failed
-                                        && failed.code() == ErrorCode.OUT_OF_ORDER
-                                        && hasRolledOver(partition)
-                                        && services.scheduler().nanoTime() - gapDeadlineNanos < 0
-                                ? services.scheduler()
-                                        .delay(GAP_PAUSE_MILLIS)
-                                        .thenComposeAsync(
-                                                later -> store(partition, append, gapDeadlineNanos),
-                                                request.eventLoop())
-                                : CompletableFuture.completedStage(outcome));
-    }
-
-    private boolean hasRolledOver(TopicMetadata partition) {
-        return StoredTopic.of(partition)
-                .knownIn(services.metadata().view())
-                .filter(now -> now.lastSegment().number() > 1)
-                .isPresent();
     }
 
     private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {

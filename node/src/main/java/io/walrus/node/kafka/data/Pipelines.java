@@ -1,0 +1,214 @@
+package io.walrus.node.kafka.data;
+
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.append.AppendResult;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.ProducerSequence.Origin;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the batches of idempotent producers in order on their way to the leader.
+ *
+ * <p>As in Kafka, a producer that a partition does not know may start at any sequence number. A
+ * batch that has overtaken the producer's first one looks the same, and storing it would shut that
+ * one out. So a batch may not start a sequence while its predecessor on the connection has not been
+ * stored. After a change of leader, it also waits for batches that another node may be forwarding.
+ *
+ * <p>There is one instance per node, and any thread may call. The lock guards the map.
+ */
+final class Pipelines {
+
+    /** How long a batch waits for earlier ones that another node may still be forwarding. */
+    private static final long GAP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long GAP_PAUSE_MILLIS = 5;
+
+    /** Failed batches stay in the map, so the oldest are dropped beyond this size. */
+    private static final int PIPELINES_MAX = 20_000;
+
+    private record Key(String connection, String topic, int index, long producer, short epoch) {}
+
+    /**
+     * The latest batch of a pipeline.
+     *
+     * @param isAhead becomes true once it is stored or has been resubmitted, and false if it fails
+     */
+    private record Tail(int nextSequence, CompletableFuture<Boolean> isAhead) {}
+
+    private final KafkaServices services;
+    private final Map<Key, Tail> unstored = new LinkedHashMap<>();
+
+    Pipelines(KafkaServices services) {
+        this.services = services;
+    }
+
+    /** Notes a batch before anything can refuse it. Call {@link Turn#end} whatever its fate is. */
+    Turn arrived(KafkaRequest request, String topic, PartitionProduceData data) {
+        DefaultRecordBatch batch = numberedBatchIn(data);
+        if (batch == null || !KafkaTopics.isVisible(topic)) {
+            return new Turn(request, null, null, null);
+        }
+        var key =
+                new Key(
+                        request.context().connectionId(),
+                        topic,
+                        data.index(),
+                        batch.producerId(),
+                        batch.producerEpoch());
+        var tail =
+                new Tail((batch.lastSequence() + 1) & Integer.MAX_VALUE, new CompletableFuture<>());
+        Tail before = replace(key, tail);
+        boolean follows = before != null && before.nextSequence() == batch.baseSequence();
+        return new Turn(request, key, tail, follows ? before : null);
+    }
+
+    private static @Nullable DefaultRecordBatch numberedBatchIn(PartitionProduceData data) {
+        try {
+            return data.records() instanceof MemoryRecords records
+                            && records.sizeInBytes() >= DefaultRecordBatch.RECORD_BATCH_OVERHEAD
+                            && ProducedBatch.orCorrupt(records::firstBatch)
+                                    instanceof DefaultRecordBatch batch
+                            && batch.sizeInBytes() >= DefaultRecordBatch.RECORD_BATCH_OVERHEAD
+                            && batch.hasProducerId()
+                    ? batch
+                    : null;
+        } catch (KafkaException corrupt) {
+            // Produce refuses the batch when it reads it.
+            return null;
+        }
+    }
+
+    private synchronized @Nullable Tail replace(Key key, Tail tail) {
+        Tail before = unstored.remove(key);
+        unstored.put(key, tail);
+        if (unstored.size() > PIPELINES_MAX) {
+            unstored.remove(unstored.keySet().iterator().next());
+        }
+        return before;
+    }
+
+    private synchronized void remove(Key key, Tail tail) {
+        unstored.remove(key, tail);
+    }
+
+    /** The place of one batch in its pipeline. */
+    final class Turn {
+
+        private final KafkaRequest request;
+        private final @Nullable Key key;
+        private final @Nullable Tail own;
+        private final @Nullable Tail predecessor;
+
+        private Turn(
+                KafkaRequest request,
+                @Nullable Key key,
+                @Nullable Tail own,
+                @Nullable Tail predecessor) {
+            this.request = request;
+            this.key = key;
+            this.own = own;
+            this.predecessor = predecessor;
+        }
+
+        /** Appends the batch. Call it on the event loop, in the order of arrival. */
+        CompletionStage<AppendResult> store(TopicMetadata partition, AppendRequest append) {
+            CompletionStage<AppendResult> first = submit(partition, append);
+            return own == null
+                    ? first
+                    : first.thenCompose(
+                            outcome ->
+                                    isGap(outcome) ? afterGap(partition, append, outcome) : first);
+        }
+
+        private CompletionStage<AppendResult> afterGap(
+                TopicMetadata partition, AppendRequest append, AppendResult gap) {
+            if (predecessor != null) {
+                return predecessor
+                        .isAhead()
+                        .thenComposeAsync(
+                                isAhead ->
+                                        isAhead
+                                                ? follow(partition, append)
+                                                : CompletableFuture.completedStage(gap),
+                                request.eventLoop());
+            }
+            long patienceNanos = hasRolledOver(partition) ? GAP_NANOS_MAX : 0;
+            return resubmit(partition, append, services.scheduler().nanoTime() + patienceNanos);
+        }
+
+        /** The successor need not wait for the outcome, or the pipeline would never fill again. */
+        private CompletionStage<AppendResult> follow(
+                TopicMetadata partition, AppendRequest append) {
+            CompletionStage<AppendResult> outcome = submit(partition, append);
+            Objects.requireNonNull(own).isAhead().complete(true);
+            return outcome;
+        }
+
+        private CompletionStage<AppendResult> resubmit(
+                TopicMetadata partition, AppendRequest append, long deadlineNanos) {
+            return services.scheduler()
+                    .delay(GAP_PAUSE_MILLIS)
+                    .thenComposeAsync(
+                            later -> {
+                                if (services.scheduler().nanoTime() - deadlineNanos >= 0) {
+                                    return submit(partition, append.from(Origin.KAFKA_OLDEST));
+                                }
+                                return submit(partition, append)
+                                        .thenCompose(
+                                                outcome ->
+                                                        isGap(outcome)
+                                                                ? resubmit(
+                                                                        partition,
+                                                                        append,
+                                                                        deadlineNanos)
+                                                                : CompletableFuture.completedStage(
+                                                                        outcome));
+                            },
+                            request.eventLoop());
+        }
+
+        /** Lets the next batch of the pipeline continue. */
+        void end(boolean isStored) {
+            if (key != null && own != null) {
+                own.isAhead().complete(isStored);
+                if (isStored) {
+                    remove(key, own);
+                }
+            }
+        }
+    }
+
+    private CompletionStage<AppendResult> submit(TopicMetadata partition, AppendRequest append) {
+        var settled = new CompletableFuture<AppendResult>();
+        services.router()
+                .append(partition.name(), append, (count, outcome) -> settled.complete(outcome));
+        return settled;
+    }
+
+    private static boolean isGap(AppendResult outcome) {
+        return outcome instanceof AppendResult.Failed failed
+                && failed.code() == ErrorCode.OUT_OF_ORDER;
+    }
+
+    private boolean hasRolledOver(TopicMetadata partition) {
+        return StoredTopic.of(partition)
+                .knownIn(services.metadata().view())
+                .filter(now -> now.lastSegment().number() > 1)
+                .isPresent();
+    }
+}
