@@ -153,6 +153,22 @@ public sealed interface RecordCommand extends Command.OnRecords {
     }
 
     /**
+     * Reads or changes the configs of Kafka consumer groups in one partition of the internal
+     * offsets topic. Only nodes may send it.
+     *
+     * @param entries one JSON object
+     */
+    record KafkaConfigs(String topic, List<Buffer> entries) implements RecordCommand {
+        public KafkaConfigs {
+            TopicName.check(topic);
+            entries = List.copyOf(entries);
+            if (entries.size() != 1) {
+                throw new IllegalArgumentException("expected 1 entry, got " + entries.size());
+            }
+        }
+    }
+
+    /**
      * Waits like {@link Command.Wait} in several partitions of a topic, and returns a JSON array of
      * the partitions that should be read. The array is empty at the timeout.
      *

@@ -176,6 +176,17 @@ final class RecordVerbs {
                     in -> new RecordCommand.Producers(in.name(), in.integer()),
                     (producers, out) -> out.number(producers.segment()));
 
+    static final VerbRow<RecordCommand.KafkaConfigs> KCONFIG =
+            new VerbRow<>(
+                    RecordCommand.KafkaConfigs.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KCONFIG <topic> <count> <entries>",
+                    in -> new RecordCommand.KafkaConfigs(in.name(), in.entries()),
+                    (configs, out) -> out.entries(configs.entries()));
+
     static final VerbRow<RecordCommand.WaitAny> WAITANY =
             new VerbRow<>(
                     RecordCommand.WaitAny.class,

@@ -423,6 +423,7 @@ public enum Verb {
     SHARED(RecordVerbs.SHARED),
     KGROUPS(RecordVerbs.KGROUPS),
     PRODS(RecordVerbs.PRODS),
+    KCONFIG(RecordVerbs.KCONFIG),
 
     BULK(ReplicaVerbs.BULK),
 

@@ -234,6 +234,8 @@ class RoundTripTest {
                 Combinators.combine(topic, Arbitraries.of("", "g", " größe & co\n"))
                         .as(RecordCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
+                topic.map(
+                        name -> new RecordCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
                 Combinators.combine(topic, small)
                         .as(
                                 (name, n) ->

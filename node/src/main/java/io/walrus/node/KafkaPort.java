@@ -179,7 +179,8 @@ final class KafkaPort {
                 options.kafkaAutoCreate(),
                 options.kafkaPartitions(),
                 options.topicsMax(),
-                options.segmentBytesMax());
+                options.segmentBytesMax(),
+                (int) options.kafkaRebalanceDelayMillis());
     }
 
     /** Retries in the background until the metadata is right. It completes after one attempt. */

@@ -70,10 +70,10 @@ final class ModuleMap {
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client
             node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
-            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task
+            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group
             node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol
             node.kafka.data         : metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
-            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing
+            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi
             node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal

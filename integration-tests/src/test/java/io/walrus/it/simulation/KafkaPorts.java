@@ -30,7 +30,8 @@ final class KafkaPorts {
                     false,
                     1,
                     1_000,
-                    1 << 20);
+                    1 << 20,
+                    0);
 
     private final Cluster cluster;
     private final Timeline time;

@@ -4,11 +4,13 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,12 +30,20 @@ public final class OffsetsState {
     }
 
     private final Map<String, Group> groups = new LinkedHashMap<>();
+
+    /** Apart from the groups, because a config neither creates a group nor ends with it. */
+    private final Map<String, Map<String, String>> configsByGroup = new LinkedHashMap<>();
+
     private long bytes;
 
     OffsetsState() {}
 
     synchronized void apply(List<StateRecord> change) {
         for (StateRecord record : change) {
+            if (record instanceof StateRecord.Config config) {
+                configure(config);
+                continue;
+            }
             Group group = groups.computeIfAbsent(record.group(), name -> new Group());
             StateRecord replaced = apply(group, record);
             bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
@@ -41,6 +51,16 @@ public final class OffsetsState {
                 groups.remove(record.group());
             }
         }
+    }
+
+    private void configure(StateRecord.Config config) {
+        var configs = new TreeMap<>(configsOf(config.group()));
+        int countBefore = configs.size();
+        configs.compute(config.name(), (name, before) -> config.value());
+        bytes += (configs.size() - countBefore) * (ITEM_BYTES + 2L * config.group().length());
+        configsByGroup.compute(
+                config.group(),
+                (group, before) -> configs.isEmpty() ? null : Collections.unmodifiableMap(configs));
     }
 
     /** Returns the record that this one replaces. */
@@ -99,7 +119,21 @@ public final class OffsetsState {
             records.addAll(group.membership.values());
             group.offsetsByTopic.values().forEach(offsets -> records.addAll(offsets.values()));
         }
+        configsByGroup.forEach(
+                (group, configs) ->
+                        configs.forEach(
+                                (name, value) ->
+                                        records.add(new StateRecord.Config(group, name, value))));
         return records;
+    }
+
+    /** Returns the configs that are set on a group, as an immutable map. */
+    public synchronized Map<String, String> configsOf(String group) {
+        return configsByGroup.getOrDefault(group, Map.of());
+    }
+
+    synchronized List<String> groupsWithConfigs() {
+        return List.copyOf(configsByGroup.keySet());
     }
 
     /** Returns the topics in which a group has committed offsets. */

@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Numbers are big-endian. A record may continue in the next entry of its change.
+ *
+ * <p>A config is stored as kind 3. Its key is an i16 of -1, where Kafka's keys have their type,
+ * followed by its name. Version 0.2.0 drops such a record with a warning, whereas a new kind would
+ * keep it from loading any offset of a restored backup.
  */
 final class StateFormat {
 
@@ -36,6 +40,8 @@ final class StateFormat {
     private static final byte OFFSET = 1;
     private static final byte REMOVED = 2;
     private static final byte MEMBERSHIP = 3;
+
+    private static final short CONFIG_KEY = -1;
 
     private StateFormat() {}
 
@@ -71,6 +77,10 @@ final class StateFormat {
             writeText(out.appendByte(MEMBERSHIP), membership.group());
             writeBytes(out, membership.key());
             writeBytes(out, membership.value());
+        } else if (record instanceof StateRecord.Config config) {
+            writeText(out.appendByte(MEMBERSHIP), config.group());
+            writeBytes(out, Buffer.buffer().appendShort(CONFIG_KEY).appendString(config.name()));
+            writeBytes(out, config.value() == null ? null : Buffer.buffer(config.value()));
         }
     }
 
@@ -160,8 +170,13 @@ final class StateFormat {
             case MEMBERSHIP -> {
                 Buffer key = Buffer.buffer(readBytes(in, in.getInt()));
                 int length = in.getInt();
-                yield new StateRecord.Membership(
-                        group, key, length == -1 ? null : Buffer.buffer(readBytes(in, length)));
+                Buffer value = length == -1 ? null : Buffer.buffer(readBytes(in, length));
+                yield key.length() >= Short.BYTES && key.getShort(0) == CONFIG_KEY
+                        ? new StateRecord.Config(
+                                group,
+                                key.getString(Short.BYTES, key.length()),
+                                value == null ? null : value.toString())
+                        : new StateRecord.Membership(group, key, value);
             }
             default ->
                     throw new IllegalArgumentException(

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Sets or removes one item of a Kafka group's state. The latest record for an item wins. */
 public sealed interface StateRecord
-        permits CommittedOffset, StateRecord.OffsetRemoved, StateRecord.Membership {
+        permits CommittedOffset,
+                StateRecord.OffsetRemoved,
+                StateRecord.Membership,
+                StateRecord.Config {
 
     String group();
 
@@ -20,4 +23,11 @@ public sealed interface StateRecord
      * @param value null to remove the key
      */
     record Membership(String group, Buffer key, @Nullable Buffer value) implements StateRecord {}
+
+    /**
+     * One of Kafka's group configs, such as {@code consumer.session.timeout.ms}.
+     *
+     * @param value null to return to the default
+     */
+    record Config(String group, String name, @Nullable String value) implements StateRecord {}
 }

@@ -106,6 +106,14 @@ public enum NodeOption {
                             "Default number of partitions of a topic that a Kafka client creates")
                     .range("Kafka partitions", 1, 10_000, "1 to 10000")
                     .flag("N", "--kafka-partitions")),
+    KAFKA_REBALANCE_DELAY_MILLIS(
+            row(
+                            "kafkaRebalanceDelayMillis",
+                            Kind.MILLIS,
+                            0L,
+                            "Time that an empty Kafka consumer group waits for more members before its first assignment")
+                    .range("Kafka rebalance delay", 0, 300_000, "0 to 300000 ms")
+                    .flag("MILLIS", "--kafka-rebalance-delay-millis")),
     RAFT_PORT(
             row(
                             "raftPort",

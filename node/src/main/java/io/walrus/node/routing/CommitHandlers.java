@@ -6,7 +6,7 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
-import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.commit.GroupSettings;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -113,15 +113,32 @@ final class CommitHandlers {
     }
 
     void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
-        onCoordinator(own, request, KafkaGroupReplies::list);
+        onCoordinator(own, request, offsets::groupsIn, KafkaGroupReplies::list);
     }
 
     void group(TopicMetadata own, RecordCommand.KafkaGroup group, RoutedRequest request) {
-        onCoordinator(own, request, groups -> KafkaGroupReplies.describe(groups, group.group()));
+        onCoordinator(
+                own,
+                request,
+                offsets::groupsIn,
+                groups -> KafkaGroupReplies.describe(groups, group.group()));
     }
 
-    private void onCoordinator(
-            TopicMetadata own, RoutedRequest request, Function<List<KafkaGroup>, Reply> wording) {
+    void configs(TopicMetadata own, RecordCommand.KafkaConfigs configs, RoutedRequest request) {
+        onCoordinator(
+                own,
+                request,
+                index ->
+                        offsets.log(index)
+                                .thenCompose(log -> GroupSettings.answer(configs, log, metadata)),
+                reply -> reply);
+    }
+
+    private <T> void onCoordinator(
+            TopicMetadata own,
+            RoutedRequest request,
+            IntFunction<CompletionStage<T>> here,
+            Function<T, Reply> wording) {
         if (!OffsetsTopic.isOne(own.name())) {
             request.answer()
                     .accept(
@@ -134,7 +151,7 @@ final class CommitHandlers {
         forwarder.toLeader(
                 request,
                 own,
-                () -> forwarder.answer(request, offsets.groupsIn(own.partition()), wording));
+                () -> forwarder.answer(request, here.apply(own.partition()), wording));
     }
 
     private boolean hasOffsetsTopic() {

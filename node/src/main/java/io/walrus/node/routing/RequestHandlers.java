@@ -102,6 +102,7 @@ final class RequestHandlers {
         on(BackupCommand.Dump.class, backups::dump);
         on(BackupCommand.Digest.class, backups::digest);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
+        on(RecordCommand.KafkaConfigs.class, commits::configs);
         on(RecordCommand.Commits.class, commits::commits);
         on(RecordCommand.KafkaReaders.class, commits::readers);
         on(RecordCommand.KafkaGroups.class, commits::groups);

@@ -11,6 +11,7 @@ import io.walrus.node.protocol.ProtocolOptions;
  * @param partitions the number of partitions of a topic that is created without a number
  * @param topicsMax the maximum number of partitions of all topics together
  * @param segmentBytesMax the size at which this node rolls a segment over
+ * @param rebalanceDelayMillis Kafka's {@code group.initial.rebalance.delay.ms}
  */
 public record KafkaOptions(
         ProtocolOptions connections,
@@ -18,7 +19,8 @@ public record KafkaOptions(
         boolean createsTopics,
         int partitions,
         int topicsMax,
-        long segmentBytesMax) {
+        long segmentBytesMax,
+        int rebalanceDelayMillis) {
 
     /** Kafka counts the offset and the length in front of a batch. */
     private static final int BATCH_PREFIX_BYTES = 12;

@@ -39,6 +39,22 @@ final class StateFormatTest {
     }
 
     @Test
+    void configsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
+        var set = new StateRecord.Config("g", "a", "1");
+        List<Buffer> golden = golden("group-configs-1.hex");
+        var replay = new StateFormat.Replay();
+        golden.forEach(replay::add);
+        OffsetsState state = requireNonNull(replay.state());
+
+        assertThat(StateFormat.encode(List.of(set, new StateRecord.Config("g", "b", null))))
+                .isEqualTo(golden);
+        assertThat(state.records()).containsExactly(set);
+        assertThat(state.bytes()).isPositive();
+        state.apply(List.of(new StateRecord.Config("g", "a", null)));
+        assertThat(state.bytes()).isZero();
+    }
+
+    @Test
     void removingEveryItemReleasesAllMemory() {
         var state = new OffsetsState();
         state.apply(SNAPSHOT);
@@ -81,7 +97,11 @@ final class StateFormatTest {
     }
 
     private static List<Buffer> golden() throws IOException {
-        try (InputStream file = StateFormatTest.class.getResourceAsStream("offsets-1.hex")) {
+        return golden("offsets-1.hex");
+    }
+
+    private static List<Buffer> golden(String name) throws IOException {
+        try (InputStream file = StateFormatTest.class.getResourceAsStream(name)) {
             return new String(requireNonNull(file).readAllBytes(), UTF_8)
                     .lines()
                     .map(line -> Buffer.buffer(HexFormat.of().parseHex(line)))

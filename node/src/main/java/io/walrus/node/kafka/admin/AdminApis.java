@@ -19,6 +19,7 @@ public final class AdminApis {
     private final MetadataApi metadata;
     private final TopicApis topics;
     private final ConfigApis configs;
+    private final ConfigResources resources;
     private final LogDirsApi logDirs;
     private final QuorumApi quorum;
     private final ElectionApi elections;
@@ -31,6 +32,7 @@ public final class AdminApis {
         this.metadata = new MetadataApi(services);
         this.topics = new TopicApis(services, topicConfigs);
         this.configs = new ConfigApis(services, topicConfigs);
+        this.resources = new ConfigResources(services);
     }
 
     public List<KafkaApi> apis() {
@@ -44,6 +46,7 @@ public final class AdminApis {
                 KafkaApi.query(ApiKeys.DESCRIBE_CONFIGS, 1, 4, configs::describe),
                 KafkaApi.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, configs::alterIncrementally),
                 KafkaApi.of(ApiKeys.ALTER_CONFIGS, 0, 2, configs::replace),
+                KafkaApi.query(ApiKeys.LIST_CONFIG_RESOURCES, 0, 1, resources::list),
                 KafkaApi.query(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4, logDirs::describe),
                 KafkaApi.query(ApiKeys.DESCRIBE_QUORUM, 0, 1, quorum::describe),
                 KafkaApi.query(ApiKeys.ELECT_LEADERS, 0, 2, elections::elect),

@@ -6,6 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.kafka.group.GroupConfigs;
 import io.walrus.node.routing.TopicAdmin;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.Command;
@@ -61,6 +62,27 @@ final class ClusterCalls {
 
     /** Sends a command to this topic or partition, and never to a later one with its name. */
     CompletionStage<Reply> ask(TopicMetadata topic, Command.OnTopic command) {
+        return ask(topic, command, reply -> reply);
+    }
+
+    /** A coordinator of 0.2.0 does not know the verb, which is no failure for a read. */
+    GroupConfigs groupConfigs() {
+        return new GroupConfigs(
+                services,
+                request.rights(),
+                (topic, command) ->
+                        ask(
+                                topic,
+                                command,
+                                reply ->
+                                        reply instanceof Reply.Err err
+                                                        && err.code() == ErrorCode.NO_COMMAND
+                                                ? Reply.ok()
+                                                : reply));
+    }
+
+    private CompletionStage<Reply> ask(
+            TopicMetadata topic, Command.OnTopic command, Function<Reply, Reply> judged) {
         return call(
                 () -> {
                     var reply = new CompletableFuture<Reply>();
@@ -72,7 +94,7 @@ final class ClusterCalls {
                                     reply::complete);
                     return reply;
                 },
-                reply -> reply);
+                judged);
     }
 
     CompletionStage<Reply> propose(MetadataCommand command) {

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -77,25 +78,34 @@ final class ConfigApis {
                         data.resources().stream().distinct().toList(),
                         resource -> resource,
                         (view, resource) ->
-                                CompletableFuture.completedStage(
-                                        describe(calls, view, resource, data)),
+                                valuesOf(calls, view, resource)
+                                        .thenApply(values -> resultOf(resource, values, data)),
                         ConfigApis::resultOf)
                 .thenApply(new DescribeConfigsResponseData()::setResults);
     }
 
-    private DescribeConfigsResult describe(
-            ClusterCalls calls,
-            ClusterMetadata view,
+    private CompletionStage<List<ConfigValue>> valuesOf(
+            ClusterCalls calls, ClusterMetadata view, DescribeConfigsResource resource) {
+        String name = resource.resourceName();
+        return switch (ConfigResource.Type.forId(resource.resourceType())) {
+            case TOPIC ->
+                    CompletableFuture.completedStage(ofTopic(view, calls.toDescribe(view, name)));
+            case BROKER -> CompletableFuture.completedStage(ofBroker(view, name));
+            case GROUP ->
+                    calls.groupConfigs()
+                            .describe(view, name)
+                            .thenApply(
+                                    values -> values.stream().map(ConfigValue::ofGroup).toList());
+            default ->
+                    throw new InvalidRequestException(
+                            "Walrus has configs only for topics, brokers and groups");
+        };
+    }
+
+    private static DescribeConfigsResult resultOf(
             DescribeConfigsResource resource,
+            List<ConfigValue> values,
             DescribeConfigsRequestData data) {
-        List<ConfigValue> values =
-                switch (ConfigResource.Type.forId(resource.resourceType())) {
-                    case TOPIC -> ofTopic(view, calls.toDescribe(view, resource.resourceName()));
-                    case BROKER -> ofBroker(view, resource.resourceName());
-                    default ->
-                            throw new InvalidRequestException(
-                                    "Walrus has configs only for topics and brokers");
-                };
         List<String> keys = resource.configurationKeys();
         return resultOf(resource, ApiError.NONE)
                 .setConfigs(
@@ -260,6 +270,15 @@ final class ConfigApis {
                 changes,
                 change -> Map.entry(change.type(), change.name()),
                 (view, change) -> {
+                    if (change.edits().stream().map(Edit::name).distinct().count()
+                            < change.edits().size()) {
+                        throw new InvalidRequestException(
+                                "a request must not change a config twice");
+                    }
+                    if (change.type() == ConfigResource.Type.GROUP.id()) {
+                        return alterGroup(calls, view, change, validatesOnly)
+                                .thenApply(done -> new Outcome(change, ApiError.NONE));
+                    }
                     List<MetadataCommand> commands = commandsFor(calls, view, change);
                     CompletionStage<?> applied = CompletableFuture.completedStage(null);
                     for (MetadataCommand command :
@@ -271,6 +290,29 @@ final class ConfigApis {
                     return applied.thenApply(all -> new Outcome(change, ApiError.NONE));
                 },
                 Outcome::new);
+    }
+
+    private static CompletionStage<?> alterGroup(
+            ClusterCalls calls, ClusterMetadata view, Change change, boolean validatesOnly) {
+        Map<String, String> set = new TreeMap<>();
+        Set<String> deleted = new HashSet<>();
+        for (Edit edit : change.edits()) {
+            switch (edit.operation()) {
+                case SET -> set.put(edit.name(), TopicConfigs.required(edit.name(), edit.value()));
+                case DELETE -> deleted.add(edit.name());
+                default ->
+                        throw new InvalidConfigurationException(
+                                "no group config is a list, so %s can only be set or deleted"
+                                        .formatted(edit.name()));
+            }
+        }
+        return calls.groupConfigs()
+                .alter(
+                        view,
+                        change.name(),
+                        set,
+                        name -> change.replacesAll() || deleted.contains(name),
+                        validatesOnly);
     }
 
     private void warnAbout(ClusterMetadata view, MetadataCommand applied) {
@@ -289,16 +331,14 @@ final class ConfigApis {
             ClusterCalls calls, ClusterMetadata view, Change change) {
         if (change.type() != ConfigResource.Type.TOPIC.id()) {
             throw new InvalidRequestException(
-                    "only the configs of topics can be changed; a broker's are options of 'walrus node'");
+                    "only the configs of topics and groups can be changed; a broker's are options of 'walrus node'");
         }
         TopicMetadata topic = calls.toAdminister(view, change.name());
         SortedMap<String, String> edited =
                 change.replacesAll() ? new TreeMap<>() : TopicConfigs.setOn(topic);
         Set<String> names = new HashSet<>();
         for (Edit edit : change.edits()) {
-            if (!names.add(edit.name())) {
-                throw new InvalidRequestException("a request must not change a config twice");
-            }
+            names.add(edit.name());
             apply(edit, edited);
         }
         SortedMap<String, String> set = configs.checked(edited);

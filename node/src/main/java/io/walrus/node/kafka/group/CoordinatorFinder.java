@@ -92,7 +92,13 @@ final class CoordinatorFinder {
             }
             creation = attempt;
         }
-        services.router()
+        createTopic(services).thenApply(this::logged).thenAccept(attempt::complete);
+        return attempt;
+    }
+
+    /** Creates the offsets topic unless it exists. Never fails. */
+    static CompletionStage<Reply> createTopic(KafkaServices services) {
+        return services.router()
                 .topics()
                 .create(
                         OffsetsTopic.NAME,
@@ -102,9 +108,7 @@ final class CoordinatorFinder {
                         Map.of())
                 .handle(
                         (result, failure) ->
-                                logged(failure == null ? result.reply() : Refusals.of(failure)))
-                .thenAccept(attempt::complete);
-        return attempt;
+                                failure == null ? result.reply() : Refusals.of(failure));
     }
 
     /** Clients retry without showing the message, so the operator has to find it in the log. */

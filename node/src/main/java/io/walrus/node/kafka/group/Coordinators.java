@@ -47,7 +47,7 @@ final class Coordinators implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger(Coordinators.class.getName());
 
-    private static final int GROUP_ID_LENGTH_MAX = 255;
+    static final int GROUP_ID_LENGTH_MAX = 255;
 
     private static final List<String> PARTITION_NAMES =
             IntStream.range(0, CommittedOffsets.PARTITIONS)
@@ -60,7 +60,7 @@ final class Coordinators implements AutoCloseable {
     private final Scheduler scheduler;
     private final ClusterClock clock;
     private final FailingRequests outcomes;
-    private final long shardBytesMax;
+    private final Shard.Settings settings;
     private final Executor thread;
     private volatile boolean isClosed;
 
@@ -68,9 +68,6 @@ final class Coordinators implements AutoCloseable {
     private MetadataService.@Nullable Subscription changes;
     private @Nullable TopicImage image;
 
-    /**
-     * @param shardBytesMax the heap that the groups of one partition may use
-     */
     Coordinators(
             CommittedOffsets offsets,
             MetadataService metadata,
@@ -79,14 +76,14 @@ final class Coordinators implements AutoCloseable {
             ClusterClock clock,
             FailingRequests outcomes,
             Executor thread,
-            long shardBytesMax) {
+            Shard.Settings settings) {
         this.offsets = offsets;
         this.metadata = metadata;
         this.topics = topics;
         this.scheduler = scheduler;
         this.clock = clock;
         this.outcomes = outcomes;
-        this.shardBytesMax = shardBytesMax;
+        this.settings = settings;
         this.thread = thread;
         offsets.reports()
                 .describeWith(
@@ -118,22 +115,29 @@ final class Coordinators implements AutoCloseable {
             Predicate<String> mayUse,
             Function<Shard, CompletionStage<T>> work) {
         if (group.length() > GROUP_ID_LENGTH_MAX) {
-            return CompletableFuture.failedStage(
-                    new InvalidGroupIdException(
-                            "expected a group id of at most %d characters, got %d"
-                                    .formatted(GROUP_ID_LENGTH_MAX, group.length())));
+            return CompletableFuture.failedStage(tooLong(group));
         }
         return run(
                 api,
                 CommittedOffsets.partitionOf(group),
                 shard -> {
                     if (!shard.allows(group, mayUse)) {
-                        throw new GroupAuthorizationException(
-                                "this token lacks the right for a topic in which group %s has committed offsets; use another token or group id"
-                                        .formatted(group));
+                        throw forbidden(group);
                     }
                     return work.apply(shard);
                 });
+    }
+
+    static InvalidGroupIdException tooLong(String group) {
+        return new InvalidGroupIdException(
+                "expected a group id of at most %d characters, got %d"
+                        .formatted(GROUP_ID_LENGTH_MAX, group.length()));
+    }
+
+    static GroupAuthorizationException forbidden(String group) {
+        return new GroupAuthorizationException(
+                "this token lacks the right for a topic in which group %s has committed offsets; use another token or group id"
+                        .formatted(group));
     }
 
     /** Runs a ListGroups for each partition whose open segment this node leads. */
@@ -213,7 +217,7 @@ final class Coordinators implements AutoCloseable {
         }
         Shard shard = shards.get(log);
         if (shard == null) {
-            shard = Shard.load(log, image(), thread, scheduler, clock, shardBytesMax);
+            shard = Shard.load(log, image(), thread, scheduler, clock, settings);
             shards.put(log, shard);
             log.ended().thenRunAsync(() -> unload(log), thread);
         }

@@ -21,7 +21,9 @@ public final class GroupApis implements AutoCloseable {
                         services.plane().clock(),
                         services.router().outcomes(),
                         services.groupThread(),
-                        Runtime.getRuntime().maxMemory() / 16);
+                        new Shard.Settings(
+                                Runtime.getRuntime().maxMemory() / 16,
+                                services.options().rebalanceDelayMillis()));
         var finder = new CoordinatorFinder(services);
         var members = new MemberApis(coordinators);
         var offsets = new OffsetApis(coordinators, services.metadata(), services.topics());

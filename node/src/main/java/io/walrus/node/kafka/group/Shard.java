@@ -38,6 +38,14 @@ final class Shard {
     private static final long NO_PRODUCER_ID = -1;
     private static final short NO_PRODUCER_EPOCH = -1;
 
+    /**
+     * What the node determines for each of its shards.
+     *
+     * @param bytesMax the heap that the groups of one shard may use
+     * @param rebalanceDelayMillis how long an empty classic group waits for more members
+     */
+    record Settings(long bytesMax, int rebalanceDelayMillis) {}
+
     private final OffsetsLog log;
     private final Executor thread;
     private final ShardTasks tasks;
@@ -53,15 +61,15 @@ final class Shard {
             Executor thread,
             Scheduler scheduler,
             ClusterClock clock,
-            long bytesMax) {
+            Settings settings) {
         this.log = log;
         this.image = image;
         this.thread = thread;
         this.tasks = new ShardTasks(scheduler, clock, thread);
-        this.kafka = ShardFactory.create(log.index(), tasks, scheduler);
+        this.kafka = ShardFactory.create(log, tasks, scheduler, settings.rebalanceDelayMillis());
         this.memory =
                 new ShardMemory(
-                        bytesMax,
+                        settings.bytesMax(),
                         () -> log.state().bytes() + tasks.bytes(),
                         kafka,
                         scheduler::nanoTime);
@@ -77,14 +85,17 @@ final class Shard {
             Executor thread,
             Scheduler scheduler,
             ClusterClock clock,
-            long bytesMax) {
-        List<StateRecord> records = log.state().records();
+            Settings settings) {
+        List<StateRecord> records =
+                log.state().records().stream()
+                        .filter(record -> !(record instanceof StateRecord.Config))
+                        .toList();
         var rejected = new HashSet<String>();
         Shard shard;
         int rejectedBefore;
         do {
             rejectedBefore = rejected.size();
-            shard = new Shard(log, image, thread, scheduler, clock, bytesMax);
+            shard = new Shard(log, image, thread, scheduler, clock, settings);
             shard.restore(records, rejected);
         } while (rejected.size() > rejectedBefore);
 

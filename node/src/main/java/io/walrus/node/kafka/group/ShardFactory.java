@@ -2,6 +2,7 @@ package io.walrus.node.kafka.group;
 
 import com.yammer.metrics.core.MetricsRegistry;
 import io.walrus.metadata.OffsetsTopic;
+import io.walrus.node.commit.OffsetsLog;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.Optional;
@@ -11,11 +12,9 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
-import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
@@ -27,28 +26,30 @@ final class ShardFactory {
 
     private static final System.Logger LOG = System.getLogger(ShardFactory.class.getName());
 
-    /** The initial delay is that of the server.properties that Kafka ships, not its 3 seconds. */
-    static final GroupCoordinatorConfig CONFIG =
-            new GroupCoordinatorConfig(
-                    new AbstractConfig(
-                            GroupCoordinatorConfig.CONFIG_DEF,
-                            Map.of(
-                                    GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG,
-                                            0,
-                                    GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, MEMBERS_MAX,
-                                    GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG,
-                                            MEMBERS_MAX),
-                            false));
+    /** The settings that all nodes share, which excludes the initial rebalance delay. */
+    static final GroupCoordinatorConfig CONFIG = configWith(0);
 
     private ShardFactory() {}
 
-    static GroupCoordinatorShard create(int index, ShardTasks tasks, Scheduler scheduler) {
+    private static GroupCoordinatorConfig configWith(int rebalanceDelayMillis) {
+        return new GroupCoordinatorConfig(
+                new AbstractConfig(
+                        GroupCoordinatorConfig.CONFIG_DEF,
+                        Map.of(
+                                GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG,
+                                        rebalanceDelayMillis,
+                                GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, MEMBERS_MAX,
+                                GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, MEMBERS_MAX),
+                        false));
+    }
+
+    static GroupCoordinatorShard create(
+            OffsetsLog log, ShardTasks tasks, Scheduler scheduler, int rebalanceDelayMillis) {
         var logs = new DebugLogs();
-        var groupConfigs =
-                new GroupConfigManager(Map.of(), CONFIG, ShareGroupConfig.fromProps(Map.of()));
         // These registries start no threads and publish nothing, unlike the default ones.
         var metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
-        return new GroupCoordinatorShard.Builder(CONFIG, groupConfigs)
+        return new GroupCoordinatorShard.Builder(
+                        configWith(rebalanceDelayMillis), new GroupConfigs.Manager(log.state()))
                 .withAuthorizerPlugin(Optional.empty())
                 .withLogContext(logs)
                 .withSnapshotRegistry(new SnapshotRegistry(logs))
@@ -56,7 +57,7 @@ final class ShardFactory {
                 .withTimer(tasks.timer())
                 .withExecutor(tasks.executor())
                 .withCoordinatorMetrics(metrics)
-                .withTopicPartition(new TopicPartition(OffsetsTopic.NAME, index))
+                .withTopicPartition(new TopicPartition(OffsetsTopic.NAME, log.index()))
                 .build();
     }
 

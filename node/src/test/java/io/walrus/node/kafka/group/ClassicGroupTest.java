@@ -53,6 +53,21 @@ final class ClassicGroupTest {
     }
 
     @Test
+    void membersThatJoinWithinTheInitialDelayShareTheFirstGeneration() {
+        try (var patient = new OneBroker(3_000)) {
+            var first = patient.send(patient.members::join, joinRequest("", 1), 3);
+            var second = patient.send(patient.members::join, joinRequest("", 1), 3);
+
+            // Kafka waits once more, because a member has joined during the delay.
+            patient.pass(3_000);
+            patient.pass(3_000);
+
+            assertThat(first.join().members()).hasSize(2);
+            assertThat(second.join().generationId()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void waitingJoinIsSentToTheNextCoordinator() {
         JoinGroupResponseData first = broker.joinAndSync();
         var second = broker.send(broker.members::join, joinRequest("", 1), 3);

@@ -86,6 +86,10 @@ final class OneBroker implements AutoCloseable {
     private final GroupThread thread = new GroupThread();
 
     OneBroker() {
+        this(0);
+    }
+
+    OneBroker(int rebalanceDelayMillis) {
         node.scheduler.advance(TimeUnit.DAYS.toMillis(1));
         node.create("orders", 2);
         node.create("payments", 1_000);
@@ -99,7 +103,7 @@ final class OneBroker implements AutoCloseable {
                         clock,
                         outcomes,
                         thread,
-                        BYTES_MAX);
+                        new Shard.Settings(BYTES_MAX, rebalanceDelayMillis));
         members = new MemberApis(coordinators);
         offsets = new OffsetApis(coordinators, node.metadata, topics);
         admin = new GroupAdminApis(coordinators);

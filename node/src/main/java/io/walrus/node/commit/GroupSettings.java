@@ -1,0 +1,139 @@
+package io.walrus.node.commit;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The configs that are set on a Kafka group. Clients ask any broker for them, which asks the
+ * group's coordinator with KCONFIG. This class holds both ends of that request.
+ *
+ * @param topics the topics in which the group has committed offsets, which determine the rights
+ */
+public record GroupSettings(Map<String, String> configs, List<String> topics) {
+
+    /** The settings of a group that nobody has configured. */
+    public static final GroupSettings NONE = new GroupSettings(Map.of(), List.of());
+
+    /** Configs never expire, and one reply lists all groups of a partition that have some. */
+    static final int GROUPS_MAX = 2_000;
+
+    /** Asks for the settings of a group after some changes. The result is read by {@link #of}. */
+    public static RecordCommand.KafkaConfigs request(
+            String partition, String group, List<StateRecord.Config> changes) {
+        var values = new JsonObject();
+        changes.forEach(change -> values.put(change.name(), change.value()));
+        Buffer entry = new JsonObject().put("group", group).put("changes", values).toBuffer();
+        return new RecordCommand.KafkaConfigs(partition, List.of(entry));
+    }
+
+    public static GroupSettings of(Reply.Json reply) {
+        var json = new JsonObject(reply.text());
+        var configs = new HashMap<String, String>();
+        json.getJsonObject("configs")
+                .forEach(config -> configs.put(config.getKey(), (String) config.getValue()));
+        return new GroupSettings(configs, strings(json.getJsonArray("topics")));
+    }
+
+    /** Asks for the groups that have configs. The result is read by {@link #groupsIn}. */
+    public static RecordCommand.KafkaConfigs listRequest(String partition) {
+        return new RecordCommand.KafkaConfigs(partition, List.of(Buffer.buffer("{}")));
+    }
+
+    public static List<String> groupsIn(Reply.Json reply) {
+        return strings(new JsonObject(reply.text()).getJsonArray("groups"));
+    }
+
+    private static List<String> strings(JsonArray array) {
+        return array.stream().map(String.class::cast).toList();
+    }
+
+    /** Answers on the coordinator, once the changes and all earlier ones are stored. */
+    public static CompletionStage<Reply> answer(
+            RecordCommand.KafkaConfigs request, OffsetsLog log, MetadataService metadata) {
+        JsonObject json = parse(request.entries().get(0));
+        String group = json.getString("group");
+        OffsetsState state = log.state();
+        if (group == null) {
+            return log.confirmed()
+                    .thenApply(done -> reply(JsonObject.of("groups", state.groupsWithConfigs())));
+        }
+        JsonObject values = json.getJsonObject("changes", new JsonObject());
+        return log.confirmed()
+                .thenCompose(before -> store(group, changesIn(values, group, state), log, metadata))
+                .thenApply(
+                        done ->
+                                reply(
+                                        JsonObject.of(
+                                                "configs",
+                                                state.configsOf(group),
+                                                "topics",
+                                                state.topicsOf(group))));
+    }
+
+    private static JsonObject parse(Buffer entry) {
+        try {
+            return new JsonObject(entry);
+        } catch (DecodeException malformed) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST, "expected a JSON object as the entry of KCONFIG");
+        }
+    }
+
+    private static List<StateRecord> changesIn(
+            JsonObject values, String group, OffsetsState state) {
+        Map<String, String> stored = state.configsOf(group);
+        return values.fieldNames().stream()
+                .filter(name -> !Objects.equals(values.getString(name), stored.get(name)))
+                .<StateRecord>map(
+                        name -> new StateRecord.Config(group, name, values.getString(name)))
+                .toList();
+    }
+
+    /** A coordinator of 0.2.0 would drop the configs, so the level keeps such nodes out. */
+    private static CompletionStage<Void> store(
+            String group, List<StateRecord> changes, OffsetsLog log, MetadataService metadata) {
+        if (changes.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        if (log.state().configsOf(group).isEmpty()
+                && log.state().groupsWithConfigs().size() >= GROUPS_MAX) {
+            throw new RefusedException(
+                    ErrorCode.AT_LIMIT,
+                    "at most %d groups in one partition of the offsets topic can have configs; delete the configs of unused groups"
+                            .formatted(GROUPS_MAX));
+        }
+        if (metadata.view().featureLevel() >= FeatureLevel.RECOVERY) {
+            return log.write(changes);
+        }
+        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY))
+                .thenCompose(
+                        outcome -> {
+                            if (!outcome.isApplied()) {
+                                throw new RefusedException(
+                                        Refusals.ofNewFeature(
+                                                outcome, "it is safe to repeat the request"));
+                            }
+                            return log.write(changes);
+                        });
+    }
+
+    private static Reply reply(JsonObject json) {
+        return new Reply.Json(json.encode());
+    }
+}
