@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
 
     private final Path dir;
     private final Map<String, String> environment;
+    private final Set<String> releasedOnly = new HashSet<>();
 
     /** The disks of nodes that have one of their own, by node. */
     private final Map<Integer, LoopDisk> disks;
@@ -140,6 +142,11 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     /** From its next start on, the node runs from this jar. */
     public void install(int id, Path jar) {
         jars.put(id, jar);
+    }
+
+    /** From their next start on, nodes of the current build run without this variable. */
+    public void unsetForCurrentBuild(String variable) {
+        releasedOnly.add(variable);
     }
 
     /** Gives the node a Kafka port from its next start on. */
@@ -295,8 +302,12 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
             int other = id > 1 ? 1 : 2;
             flags.addAll(List.of("--join", "127.0.0.1:" + member(other).raft.port()));
         }
-        member.process =
-                NodeUnderTest.launch(jars.getOrDefault(id, WalrusJar.path()), environment, flags);
+        Path jar = jars.getOrDefault(id, WalrusJar.path());
+        var variables = new HashMap<>(environment);
+        if (jar.equals(WalrusJar.path())) {
+            variables.keySet().removeAll(releasedOnly);
+        }
+        member.process = NodeUnderTest.launch(jar, variables, flags);
     }
 
     public void awaitReady(int id) {

@@ -105,7 +105,7 @@ class RollingUpgradeTest {
     @Test
     void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
         Path released = jarOf(Release.V0_2_0);
-        // Rebalancing can hand a topic back and forth between two nodes, so the third never leads.
+        // This release can hand a topic back and forth between two nodes, so the third never leads.
         var environment = new HashMap<String, String>(SMALL_SEGMENTS);
         environment.put("WALRUS_REBALANCE_RATE", "0");
         try (var nodes = FaultyCluster.startWithKafka(3, dir, environment, released);
@@ -115,6 +115,7 @@ class RollingUpgradeTest {
                                 KAFKA_PAUSE_NANOS,
                                 0)) {
             cluster = nodes;
+            cluster.unsetForCurrentBuild("WALRUS_REBALANCE_RATE");
             kafka.start(3);
             awaitClients.add(() -> kafka.awaitProgress(1));
             // Deleting a cursor raises the feature level to 8.
