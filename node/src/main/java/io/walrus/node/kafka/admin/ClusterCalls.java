@@ -16,6 +16,7 @@ import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -60,9 +61,27 @@ final class ClusterCalls {
         return Stages.onEventLoop(request, caughtUp).thenApply(ok -> services.metadata().view());
     }
 
-    /** Sends a command to this topic or partition, and never to a later one with its name. */
+    /**
+     * Sends a command to this topic or partition, and never to a later one with its name. The
+     * command must be idempotent, because it is repeated if its outcome is unknown.
+     */
     CompletionStage<Reply> ask(TopicMetadata topic, Command.OnTopic command) {
-        return ask(topic, command, reply -> reply);
+        var mayHaveHappened = new AtomicBoolean();
+        return ask(
+                topic,
+                command,
+                reply -> {
+                    if (!(reply instanceof Reply.Err err)) {
+                        return reply;
+                    }
+                    if (err.code() == ErrorCode.UNKNOWN) {
+                        mayHaveHappened.set(true);
+                        return new Reply.Err(ErrorCode.NO_LEADER, err.message());
+                    }
+                    boolean isDeleted =
+                            command instanceof Command.Delete && err.code() == ErrorCode.NO_TOPIC;
+                    return isDeleted && mayHaveHappened.get() ? Reply.ok() : reply;
+                });
     }
 
     /** A coordinator of 0.2.0 does not know the verb, which is no failure for a read. */
