@@ -232,3 +232,35 @@ tests:
           - exp_labels: {severity: info, node: "2"}
             exp_annotations:
               summary: "Clients are writing to node 2, which does not lead their topics."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_certificate_left_seconds{node="1"}', values: 2000000-60x90}
+      - {series: 'walrus_certificate_left_seconds{node="2"}', values: 90000-60x90}
+      # A node without TLS.
+      - {series: 'walrus_certificate_left_seconds{node="3"}', values: NaN+0x90}
+    alert_rule_test:
+      - alertname: WalrusCertificateExpiring
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "The TLS certificate of node 2, or one of its issuers, expires in less than 14 days. Renew it."
+      - {alertname: WalrusCertificateExpiringToday, eval_time: 30m, exp_alerts: []}
+      - alertname: WalrusCertificateExpiringToday
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: "2"}
+            exp_annotations:
+              summary: "The TLS certificate of node 2, or one of its issuers, has expired or expires within a day. Renew it now."
+  - interval: 1m
+    input_series:
+      # The certificate of node 1 is replaced a moment before its key.
+      - {series: 'walrus_reload_failed{node="1",files="tls"}', values: 0+0x79 1 0+0x10}
+      - {series: 'walrus_reload_failed{node="2",files="tokens"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: WalrusReloadFailed
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", files: "tokens"}
+            exp_annotations:
+              summary: "Node 2 cannot use its changed certificate or tokens, and would not start with them. 'walrus cluster health' says why."

@@ -50,6 +50,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} has a wrong clock, which delays retention. Check its time synchronization."
+      - alert: WalrusCertificateExpiring
+        expr: walrus_certificate_left_seconds < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of node {{ $labels.node }}, or one of its issuers, expires in less than 14 days. Renew it."
+      - alert: WalrusCertificateExpiringToday
+        expr: walrus_certificate_left_seconds < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The TLS certificate of node {{ $labels.node }}, or one of its issuers, has expired or expires within a day. Renew it now."
+      - alert: WalrusReloadFailed
+        expr: walrus_reload_failed == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} cannot use its changed certificate or tokens, and would not start with them. 'walrus cluster health' says why."
       - alert: WalrusSegmentStalled
         expr: walrus_segments_stalled > 0
         labels: {severity: warning}

@@ -249,6 +249,16 @@ enum MetricName {
             "seconds",
             "How far this node's clock is ahead of the other nodes' clocks; negative if it is"
                     + " behind"),
+    CERTIFICATE_LEFT(
+            "certificate.left",
+            Type.GAUGE,
+            "seconds",
+            "Time until this node's TLS certificate or one of its issuers expires; NaN without TLS"),
+    RELOAD_FAILED(
+            "reload.failed",
+            Type.GAUGE,
+            "",
+            "1 while this node cannot use its changed files; the label `files` is `tls` or `tokens`"),
     REPLICATION_FACTOR(
             "replication.factor",
             Type.GAUGE,

@@ -111,6 +111,7 @@ public final class NodeMetrics implements StorageObserver {
         registerReplicas();
         registerRebalancing();
         registerDoors();
+        registerSecurity();
         registerMemory();
     }
 
@@ -194,6 +195,24 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.HTTP_CONNECTIONS, node -> node.httpConnections().open());
         count(MetricName.HTTP_CONNECTIONS_REFUSED, node -> node.httpConnections().refusals());
         count(MetricName.HTTP_CONNECTIONS_LATE, node -> node.httpConnections().lateOnes());
+    }
+
+    private void registerSecurity() {
+        gauge(
+                MetricName.CERTIFICATE_LEFT,
+                node ->
+                        node.security()
+                                .untilExpiry()
+                                .map(left -> (double) left.toSeconds())
+                                .orElse(Double.NaN));
+        gauge(
+                MetricName.RELOAD_FAILED,
+                Tags.of("files", "tls"),
+                node -> node.security().tlsProblem().isPresent() ? 1 : 0);
+        gauge(
+                MetricName.RELOAD_FAILED,
+                Tags.of("files", "tokens"),
+                node -> node.security().tokensProblem().isPresent() ? 1 : 0);
     }
 
     private void registerMemory() {
