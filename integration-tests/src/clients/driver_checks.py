@@ -10,12 +10,13 @@
     delete TOPIC GROUP             deletes both
     transaction                    initialises a transactional producer
 
-Records are JSON lines. BOOTSTRAP, SASL_USER and SASL_PASSWORD are in the environment.
+Records are JSON lines. BOOTSTRAP, SASL_MECHANISM, SASL_USER and SASL_PASSWORD are in the environment.
 """
 
 import json
 import re
 import time
+from dataclasses import replace
 
 import install
 from install import VERSIONS
@@ -23,6 +24,7 @@ from servers import USER, Cluster
 from shell import eventually, expect, refusal, run
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
+SCRAM = ["SCRAM-SHA-256", "SCRAM-SHA-512"]
 PARTITIONS = 3
 AN_HOUR_AGO = (int(time.time()) - 3600) * 1000
 AUTHENTICATION_ERROR = re.compile("authentication", re.IGNORECASE)
@@ -105,7 +107,10 @@ class Library:
         self.call(cluster, "create", topic)
         self.produce(cluster, topic, sample(0, 30))
         self.expect_next(cluster, topic, sample(0, 30))
+        for mechanism in SCRAM:
+            expect(topic in self.call(replace(cluster, mechanism=mechanism), "list").split(), True)
         stranger = Cluster(cluster.bootstrap, "not-the-token")
+        refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(replace(stranger, mechanism=SCRAM[0])))
         return refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(stranger))
 
     def transactions(self, cluster, _topic):
@@ -123,7 +128,8 @@ class Library:
 
 
 def environment(cluster):
-    return {"BOOTSTRAP": cluster.bootstrap, "SASL_USER": USER, "SASL_PASSWORD": cluster.password}
+    return {"BOOTSTRAP": cluster.bootstrap, "SASL_MECHANISM": cluster.mechanism, "SASL_USER": USER,
+            "SASL_PASSWORD": cluster.password}
 
 
 class ConfluentKafka(Library):

@@ -3,9 +3,11 @@
 import collections
 import contextlib
 import json
+import re
+from dataclasses import replace
 
 import install
-from driver_checks import AUTHENTICATION_ERROR, CODECS, TRANSACTION_ERROR
+from driver_checks import AUTHENTICATION_ERROR, CODECS, SCRAM, TRANSACTION_ERROR
 from servers import USER, Cluster
 from shell import (SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, http_status, lines,
                    refusal, run, scratch)
@@ -52,6 +54,8 @@ class Kcat:
 
     def sasl(self, cluster, topic):
         self.groups(cluster, topic)
+        # Its librdkafka repeats the nonce, which Kafka 4 refuses too.
+        refusal(self.command(replace(cluster, mechanism=SCRAM[0]), "-L"), re.compile("librdkafka before 2.6.1"))
         return refusal(self.command(Cluster(cluster.bootstrap, "not-the-token"), "-L"), AUTHENTICATION_ERROR)
 
     def transactions(self, cluster, topic):
@@ -65,7 +69,7 @@ class Kcat:
         return run(self.command(cluster, *arguments), stdin=stdin)
 
     def command(self, cluster, *arguments):
-        sasl = ["-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN",
+        sasl = ["-X", "security.protocol=SASL_PLAINTEXT", "-X", f"sasl.mechanism={cluster.mechanism}",
                 "-X", f"sasl.username={USER}", "-X", f"sasl.password={cluster.password}"]
         return [*self.kcat, "-b", cluster.bootstrap, *(sasl if cluster.password else []), *arguments]
 
@@ -95,10 +99,11 @@ class KafkaTools:
         command = [*self.java, main, "--bootstrap-server", cluster.bootstrap, *arguments]
         if not cluster.password:
             return command
+        module = "plain.PlainLoginModule" if cluster.mechanism == "PLAIN" else "scram.ScramLoginModule"
         config = scratch("sasl") / "client.properties"
         config.write_text(lines([
-            "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN",
-            "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
+            "security.protocol=SASL_PLAINTEXT", f"sasl.mechanism={cluster.mechanism}",
+            f"sasl.jaas.config=org.apache.kafka.common.security.{module} required"
             f' username="{USER}" password="{cluster.password}";']))
         return [*command, "--command-config", config]
 
@@ -167,6 +172,10 @@ class ConsoleTools(KafkaTools):
     def sasl(self, cluster, topic):
         self.produce(cluster, topic, ["secret"])
         expect(self.consume(cluster, topic, "--max-messages", 1), ["secret"])
+        for mechanism in SCRAM:
+            users = self.call(replace(cluster, mechanism=mechanism), "ConfigCommand", "--describe",
+                              "--entity-type", "users", "--entity-name", USER)
+            expect(f"{mechanism}=iterations=4096" in users, True)
         stranger = Cluster(cluster.bootstrap, "not-the-token")
         return refusal(self.command(stranger, "TopicCommand", "--list"), AUTHENTICATION_ERROR)
 

@@ -10,7 +10,7 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
 
 CONFIG = {"bootstrap.servers": os.environ["BOOTSTRAP"]}
 if os.environ["SASL_PASSWORD"]:
-    CONFIG |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
+    CONFIG |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": os.environ["SASL_MECHANISM"],
                "sasl.username": os.environ["SASL_USER"], "sasl.password": os.environ["SASL_PASSWORD"]}
 
 

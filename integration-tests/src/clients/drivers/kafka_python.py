@@ -11,7 +11,7 @@ from kafka.admin import ConfigResource, OffsetSpec
 
 CONFIG = {"bootstrap_servers": os.environ["BOOTSTRAP"].split(",")}
 if os.environ["SASL_PASSWORD"]:
-    CONFIG |= {"security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": "PLAIN",
+    CONFIG |= {"security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": os.environ["SASL_MECHANISM"],
                "sasl_plain_username": os.environ["SASL_USER"], "sasl_plain_password": os.environ["SASL_PASSWORD"]}
 
 

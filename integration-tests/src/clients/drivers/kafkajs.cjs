@@ -2,10 +2,10 @@
 const { readFileSync } = require('node:fs');
 const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = require('kafkajs');
 
-const { BOOTSTRAP, SASL_USER, SASL_PASSWORD } = process.env;
+const { BOOTSTRAP, SASL_MECHANISM, SASL_USER, SASL_PASSWORD } = process.env;
 const kafka = new Kafka({
   brokers: BOOTSTRAP.split(','),
-  sasl: SASL_PASSWORD ? { mechanism: 'plain', username: SASL_USER, password: SASL_PASSWORD } : undefined,
+  sasl: SASL_PASSWORD ? { mechanism: SASL_MECHANISM, username: SASL_USER, password: SASL_PASSWORD } : undefined,
   logLevel: logLevel.ERROR,
   logCreator: () => ({ log }) => console.error(JSON.stringify(log)),
 });

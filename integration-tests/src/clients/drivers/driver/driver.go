@@ -10,9 +10,10 @@ import (
 )
 
 var (
-	Brokers  = strings.Split(os.Getenv("BOOTSTRAP"), ",")
-	User     = os.Getenv("SASL_USER")
-	Password = os.Getenv("SASL_PASSWORD")
+	Brokers   = strings.Split(os.Getenv("BOOTSTRAP"), ",")
+	Mechanism = os.Getenv("SASL_MECHANISM")
+	User      = os.Getenv("SASL_USER")
+	Password  = os.Getenv("SASL_PASSWORD")
 )
 
 // Record is one line of input or output.

@@ -11,10 +11,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 var ctx = context.Background()
+
+var mechanisms = map[string]sasl.Mechanism{
+	"PLAIN":         plain.Auth{User: User, Pass: Password}.AsMechanism(),
+	"SCRAM-SHA-256": scram.Auth{User: User, Pass: Password}.AsSha256Mechanism(),
+	"SCRAM-SHA-512": scram.Auth{User: User, Pass: Password}.AsSha512Mechanism(),
+}
 
 var codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
@@ -28,7 +36,7 @@ func main() { Main(franz{}) }
 func connect(options ...kgo.Opt) *kgo.Client {
 	options = append(options, kgo.SeedBrokers(Brokers...))
 	if Password != "" {
-		options = append(options, kgo.SASL(plain.Auth{User: User, Pass: Password}.AsMechanism()))
+		options = append(options, kgo.SASL(mechanisms[Mechanism]))
 	}
 	return Must(kgo.NewClient(options...))
 }

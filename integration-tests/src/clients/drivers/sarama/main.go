@@ -12,6 +12,7 @@ import (
 	. "drivers/driver"
 
 	"github.com/IBM/sarama"
+	"github.com/xdg-go/scram"
 )
 
 type client struct{}
@@ -23,7 +24,18 @@ func newConfig() *sarama.Config {
 	config.Net.SASL.Enable = Password != ""
 	config.Net.SASL.User = User
 	config.Net.SASL.Password = Password
+	config.Net.SASL.Mechanism = sarama.SASLMechanism(Mechanism)
+	config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{} }
 	return config
+}
+
+// Sarama leaves the SCRAM messages to the application.
+type scramClient struct{ *scram.ClientConversation }
+
+func (c *scramClient) Begin(user, password, authorizationID string) error {
+	hash := map[string]scram.HashGeneratorFcn{"SCRAM-SHA-256": scram.SHA256, "SCRAM-SHA-512": scram.SHA512}[Mechanism]
+	c.ClientConversation = Must(hash.NewClient(user, password, authorizationID)).NewConversation()
+	return nil
 }
 
 func idempotentConfig() *sarama.Config {
