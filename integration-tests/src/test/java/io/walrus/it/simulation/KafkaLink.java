@@ -232,7 +232,7 @@ final class KafkaLink {
     private boolean showsFailure(AbstractResponse reply) {
         boolean followsRedirects =
                 switch (reply.apiKey()) {
-                    case FETCH -> library.equals(JAVA) || library.equals(FRANZ_GO);
+                    case FETCH -> List.of(JAVA, LIBRDKAFKA, FRANZ_GO).contains(library);
                     case PRODUCE -> library.equals(FRANZ_GO);
                     default -> false;
                 };

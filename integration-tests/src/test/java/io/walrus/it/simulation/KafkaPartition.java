@@ -23,7 +23,12 @@ final class KafkaPartition {
     static final int BACKOFF_MILLIS = 100;
 
     private static final List<String> LIBRARIES =
-            List.of(KafkaLink.JAVA, KafkaLink.FRANZ_GO, KafkaLink.SARAMA, KafkaLink.LIBRDKAFKA);
+            List.of(
+                    KafkaLink.JAVA,
+                    KafkaLink.FRANZ_GO,
+                    KafkaLink.SARAMA,
+                    KafkaLink.LIBRDKAFKA,
+                    "other");
 
     /** The offsets in {@code [from, end)}. */
     private record Gap(long from, long end) {}

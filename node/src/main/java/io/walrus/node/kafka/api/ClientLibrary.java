@@ -6,16 +6,20 @@ package io.walrus.node.kafka.api;
  */
 public enum ClientLibrary {
     JAVA,
+    /** Also Confluent's clients for other languages, which are built on it. */
+    LIBRDKAFKA,
     FRANZ_GO,
     SARAMA,
     OTHER;
 
     public static ClientLibrary of(KafkaRequest request) {
-        return switch (request.context().clientInformation.softwareName()) {
+        String name = request.context().clientInformation.softwareName();
+        return switch (name) {
             case "apache-kafka-java" -> JAVA;
+            case "librdkafka" -> LIBRDKAFKA;
             case "kgo" -> FRANZ_GO;
             case "sarama" -> SARAMA;
-            default -> OTHER;
+            default -> name.startsWith("confluent-kafka-") ? LIBRDKAFKA : OTHER;
         };
     }
 }

@@ -205,7 +205,7 @@ final class Fetch {
     /** Other clients log an error or pause for seconds, so this node reads for them instead. */
     private boolean followsRedirects() {
         return switch (ClientLibrary.of(request)) {
-            case JAVA, FRANZ_GO -> true;
+            case JAVA, LIBRDKAFKA, FRANZ_GO -> true;
             case SARAMA -> false;
             case OTHER -> request.version() >= VERSION_WITH_LEADERS;
         };
