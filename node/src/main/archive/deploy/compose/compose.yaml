@@ -5,6 +5,7 @@
 #   docker compose exec walrus1 walrus cluster health
 #
 # The ports are published on the loopback address only, because the nodes use neither tokens nor TLS.
+# The console shows entries once you turn on tokens with compose.tokens.yaml.
 name: walrus
 
 x-node: &node

@@ -5,6 +5,10 @@
 #   kubectl exec walrus-0 -- walrus cluster health
 #
 # The nodes use neither tokens nor TLS, so every pod that can reach them can read, write and delete data.
+# To turn on tokens, which also lets the console show entries, run:
+#
+#   kubectl create secret generic walrus-tokens --from-file=tokens.json
+#   kubectl set env statefulset/walrus WALRUS_TOKENS_FILE=/etc/walrus/tokens/tokens.json
 
 # Gives each pod a stable DNS name. A node becomes ready only after it has reached the others, so the names must
 # resolve before the pods are ready.
@@ -161,8 +165,10 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
+            - {name: tokens, mountPath: /etc/walrus/tokens, readOnly: true}
       volumes:
         - {name: tmp, emptyDir: {}}
+        - {name: tokens, secret: {secretName: walrus-tokens, optional: true}}
   volumeClaimTemplates:
     - metadata:
         name: data
