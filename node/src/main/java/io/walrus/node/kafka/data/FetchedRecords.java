@@ -48,7 +48,8 @@ final class FetchedRecords implements RecordSink {
     /**
      * Sets how many bytes the batches may have in total.
      *
-     * @param firstBytesMax the memory for a first record that is larger, or 0 to refuse such a record
+     * @param firstBytesMax the memory for a first record that is larger, or 0 to refuse such a
+     *     record
      * @param endOffset the end of the partition
      */
     void limit(int bytesMax, long firstBytesMax, long endOffset) {
