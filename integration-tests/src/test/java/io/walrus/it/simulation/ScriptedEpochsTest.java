@@ -59,6 +59,25 @@ final class ScriptedEpochsTest {
                 });
     }
 
+    @Test
+    void producerIsRememberedAfterAllItsRecordsAreDeleted() {
+        run(
+                client -> {
+                    assertThat(client.send(1, 1, 0, 1)).containsOnly(NONE);
+                    client.script.clients.insist(new RecordCommand.Trim(TOPIC, 2));
+                    RecordClients records = client.partition().records;
+                    assertThat(time.runUntil(() -> records.metadata().isRemoved(1), 30_000))
+                            .isTrue();
+
+                    client.assertFenced();
+                    assertThat(client.send(2, 1, 1, 2)).containsOnly(NONE);
+
+                    client.script.clients.await(records.follow());
+                    assertThat(records.recordAt(2).orElseThrow().key()).hasToString("1.2");
+                    assertThat(records.recordAt(3)).isEmpty();
+                });
+    }
+
     /** Version 0.2.0 stored and forwarded the batches of Kafka producers like these. */
     @Test
     void nativeAppendsWithTheSameNumbersFenceKafkaProducersButNotEachOther() {

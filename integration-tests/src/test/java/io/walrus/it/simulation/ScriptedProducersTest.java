@@ -147,7 +147,7 @@ final class ScriptedProducersTest {
     }
 
     @Test
-    void producersContinueAfterRetentionRemovedTheirSegmentAndTheirNumbersWrap() {
+    void producersAreRememberedAfterRetentionRemovedTheirSegment() {
         run(
                 script -> {
                     send(script, records(7, 0, 1));
@@ -161,14 +161,8 @@ final class ScriptedProducersTest {
                     script.clients.insist(new Command.Keep(TOPIC, Optional.empty()));
 
                     roll(script);
+                    assertThat(send(script, records(7, 1, 5))).isEqualTo(place(2, 0));
                     assertThat(send(script, records(7, 6, 1))).isEqualTo(place(4, 0));
-                    assertThat(send(script, records(8, WRAP - 2, 5))).isEqualTo(place(4, 1));
-                    assertThat(send(script, records(8, 3, 2))).isEqualTo(place(4, 6));
-                    roll(script);
-                    assertThat(send(script, records(8, WRAP - 2, 5))).isEqualTo(place(4, 1));
-                    assertThat(send(script, records(8, 3, 2))).isEqualTo(place(4, 6));
-                    assertRefused(send(script, records(8, 6, 1)), ErrorCode.OUT_OF_ORDER);
-                    assertThat(send(script, records(8, 5, 1))).isEqualTo(place(5, 0));
                 });
     }
 
@@ -203,7 +197,7 @@ final class ScriptedProducersTest {
     }
 
     @Test
-    void aProducerContinuesAfterItsSegmentIsLost() {
+    void producersContinueAfterTheirSegmentIsLostAndTheirNumbersWrap() {
         run(
                 script -> {
                     script.clients.insist(new Command.Replicas(TOPIC, 1));
@@ -216,6 +210,14 @@ final class ScriptedProducersTest {
 
                     assertThat(send(script, records(7, 0, 1))).isEqualTo(place(1, 0));
                     assertThat(send(script, records(7, 3, 1))).isEqualTo(place(3, 0));
+
+                    assertThat(send(script, records(8, WRAP - 2, 5))).isEqualTo(place(3, 1));
+                    assertThat(send(script, records(8, 3, 2))).isEqualTo(place(3, 6));
+                    roll(script);
+                    assertThat(send(script, records(8, WRAP - 2, 5))).isEqualTo(place(3, 1));
+                    assertThat(send(script, records(8, 3, 2))).isEqualTo(place(3, 6));
+                    assertRefused(send(script, records(8, 6, 1)), ErrorCode.OUT_OF_ORDER);
+                    assertThat(send(script, records(8, 5, 1))).isEqualTo(place(4, 0));
                 });
     }
 

@@ -26,6 +26,7 @@ import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -175,6 +176,11 @@ public final class AppendRouter {
                 }
             }
         }
+    }
+
+    /** Tries to bring the topic's producer checkpoint up to segments that will be removed. */
+    public CompletionStage<?> saveProducersBefore(TopicMetadata topic, int before) {
+        return handovers.saveBefore(topic, before);
     }
 
     /** Whether appends are waiting for the topic's leader or writer. */

@@ -143,7 +143,8 @@ final class ProducerHandover {
         }
     }
 
-    private CompletionStage<Boolean> round() {
+    /** Returns whether appends are now admitted. Rounds must not overlap. */
+    CompletionStage<Boolean> round() {
         Optional<TopicMetadata> topic = topicIn(metadata.view());
         if (topic.isEmpty()) {
             return CompletableFuture.completedStage(false);

@@ -3,7 +3,9 @@ package io.walrus.node.append;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
@@ -106,6 +108,26 @@ final class ProducerHandovers implements ProducerHandover.Node {
         var started = new ProducerHandover(segment, usesCheckpoints, metadata, this);
         byTopic.put(segment.topic().name(), started);
         return started;
+    }
+
+    /**
+     * Runs a handover without waiting for a numbered append, if the only segment with producers
+     * that the checkpoint can lack is about to be removed and has some.
+     */
+    CompletionStage<?> saveBefore(TopicMetadata topic, int before) {
+        int lacking = topic.producers().map(ProducerCheckpoint::segment).orElse(0) + 1;
+        Optional<SegmentMetadata> known =
+                topic.segment(lacking).filter(segment -> segment.count().orElse(0) > 0);
+        if (!level.isReached() || lacking >= before || known.isEmpty()) {
+            return CompletableFuture.completedStage(false);
+        }
+        StoredSegment open = StoredSegment.of(topic, topic.lastSegment().number());
+        return producersOf(StoredSegment.of(topic, lacking), known.get())
+                .thenCompose(
+                        found ->
+                                found.producers().isEmpty()
+                                        ? CompletableFuture.completedStage(false)
+                                        : new ProducerHandover(open, true, metadata, this).round());
     }
 
     /** Tries again to read the segments that could not be read. Returns whether any remain. */

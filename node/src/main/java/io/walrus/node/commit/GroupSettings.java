@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
  */
 public record GroupSettings(Map<String, String> configs, List<String> topics) {
 
-    /** The settings of a group that nobody has configured. */
+    /** The settings of a group without configs or offsets. */
     public static final GroupSettings NONE = new GroupSettings(Map.of(), List.of());
 
     /** Configs never expire, and one reply lists all groups of a partition that have some. */

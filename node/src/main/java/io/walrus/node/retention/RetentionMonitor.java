@@ -3,7 +3,6 @@ package io.walrus.node.retention;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
@@ -43,6 +42,7 @@ public final class RetentionMonitor {
     private final TopicSizes sizes;
     private final Readers readers;
     private final Rollover rollover;
+    private final SegmentRemoval removal;
     private final NodeSurvey survey;
     private final FutureDates futureDates;
     private final Scheduler scheduler;
@@ -69,6 +69,7 @@ public final class RetentionMonitor {
             TopicSizes sizes,
             Readers readers,
             Rollover rollover,
+            SegmentRemoval removal,
             NodeSurvey survey,
             Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -77,8 +78,9 @@ public final class RetentionMonitor {
         this.sizes = sizes;
         this.readers = readers;
         this.rollover = rollover;
+        this.removal = removal;
         this.survey = survey;
-        this.trimmed = new TrimmedSegments(self, metadata, sizes, rollover, scheduler);
+        this.trimmed = new TrimmedSegments(self, metadata, sizes, rollover, removal, scheduler);
         this.futureDates = new FutureDates(survey.clock());
     }
 
@@ -263,7 +265,7 @@ public final class RetentionMonitor {
 
     private CompletionStage<Void> remove(
             TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
-        return metadata.propose(new RemoveSegments(topic.name(), topic.id(), plan.before(), rule))
+        return removal.removeBefore(topic, plan.before(), rule)
                 .thenAccept(outcome -> tell(topic, plan, outcome));
     }
 

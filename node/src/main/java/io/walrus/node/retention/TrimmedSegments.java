@@ -1,7 +1,6 @@
 package io.walrus.node.retention;
 
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
@@ -35,6 +34,7 @@ final class TrimmedSegments {
     private final MetadataService metadata;
     private final TopicSizes sizes;
     private final Rollover rollover;
+    private final SegmentRemoval removal;
     private final Scheduler scheduler;
 
     TrimmedSegments(
@@ -42,11 +42,13 @@ final class TrimmedSegments {
             MetadataService metadata,
             TopicSizes sizes,
             Rollover rollover,
+            SegmentRemoval removal,
             Scheduler scheduler) {
         this.self = self;
         this.metadata = metadata;
         this.sizes = sizes;
         this.rollover = rollover;
+        this.removal = removal;
         this.scheduler = scheduler;
     }
 
@@ -81,12 +83,7 @@ final class TrimmedSegments {
         if (before == topic.firstSegment().number()) {
             return CompletableFuture.completedStage(null);
         }
-        return metadata.propose(
-                        new RemoveSegments(
-                                topic.name(),
-                                topic.id(),
-                                before,
-                                metadata.view().retentionOf(topic)))
+        return removal.removeBefore(topic, before, metadata.view().retentionOf(topic))
                 .thenAccept(
                         outcome -> {
                             if (!outcome.isApplied()) {

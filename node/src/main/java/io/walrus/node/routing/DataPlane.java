@@ -21,6 +21,7 @@ import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
 import io.walrus.node.retention.RetentionMonitor;
+import io.walrus.node.retention.SegmentRemoval;
 import io.walrus.node.retention.TopicSizes;
 import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
@@ -173,8 +174,10 @@ public final class DataPlane {
                         survey::disks,
                         scheduler,
                         balance);
+        var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
-                new RetentionMonitor(self, metadata, sizes, readers, rollover, survey, scheduler);
+                new RetentionMonitor(
+                        self, metadata, sizes, readers, rollover, removal, survey, scheduler);
 
         var watches =
                 new LeaderWatches(
