@@ -1,6 +1,9 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +55,12 @@ final class KafkaMember {
     /** Removes the random part of member ids from a line of the trace. */
     static String withoutIds(String line) {
         return line.replaceAll(INSTANCE + "-[\\w-]+", INSTANCE);
+    }
+
+    /** Whether the reply is a hash of entries that may contain the random part of a member id. */
+    static boolean hashesIds(Command command) {
+        return command.unpinned() instanceof BackupCommand.Digest digest
+                && OffsetsTopic.isOne(digest.topic());
     }
 
     /** Empty while the member has to join. */

@@ -224,7 +224,9 @@ final class Node {
                                                     id(),
                                                     isPeer ? "a peer's " : "",
                                                     command,
-                                                    reply));
+                                                    KafkaMember.hashesIds(command)
+                                                            ? "a hash"
+                                                            : reply));
                     if (unanswered.remove(number) == null) {
                         cluster.time.fail("node %d answered %s twice".formatted(id(), command));
                     }
