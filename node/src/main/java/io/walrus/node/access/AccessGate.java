@@ -50,7 +50,7 @@ public final class AccessGate {
         return verifier.matches(password) && introduceProven(user, verifier);
     }
 
-    /** Accepts a user who has proved to know the verifier's password, if it is still in force. */
+    /** Accepts a user after a proof of the verifier's password, if that is still in force. */
     public boolean introduceProven(String user, ScramVerifier verifier) {
         return use(AccessRules.loginOf(user, verifier));
     }

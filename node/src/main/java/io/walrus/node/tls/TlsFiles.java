@@ -94,8 +94,8 @@ public record TlsFiles(Path certificate, Path key, Optional<Path> authority) {
             }
             throw new IOException(
                     key
-                            + ": expected an RSA or EC private key, but this one is incomplete,"
-                            + " damaged or of another type",
+                            + ": expected an RSA or EC private key (P-256, P-384 or P-521), but this"
+                            + " one is incomplete, damaged or of another type",
                     unusable);
         }
     }
