@@ -3,7 +3,7 @@ package io.walrus.cli;
 import java.util.Locale;
 
 /** The settings that tell a client command which cluster to connect to, and how. */
-public enum ConnectionSetting {
+enum ConnectionSetting {
     /** The name of a profile, which supplies the other settings. */
     PROFILE("WALRUS_PROFILE"),
     /** The addresses of nodes, separated by commas. */
@@ -29,7 +29,7 @@ public enum ConnectionSetting {
     }
 
     /** Returns the environment variable that holds the setting. */
-    public String variable() {
+    String variable() {
         return variable;
     }
 

@@ -116,6 +116,11 @@ public final class WalrusCommandLine {
         };
     }
 
+    /** Returns the names of the environment variables that describe a command's connection. */
+    public static List<String> connectionVariables() {
+        return Arrays.stream(ConnectionSetting.values()).map(ConnectionSetting::variable).toList();
+    }
+
     /** Adds the {@code drain}, {@code leave} and {@code remove} subcommands to the node command. */
     public static CommandLine withMemberCommands(Object nodeCommand) {
         return new CommandLine(nodeCommand)

@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * The immutable options of a node. Start from {@link #DEFAULTS} and change them using {@link
@@ -461,9 +462,11 @@ public record NodeOptions(
      * Returns the reasons why a node could not start with these options, such as a missing
      * certificate or two equal ports. The list is empty if none is found. This method blocks while
      * it reads files and resolves hosts. It opens no port, and does not examine stored data.
+     *
+     * @param warnings takes problems that do not prevent a start, such as a certificate's expiry
      */
-    public List<String> startProblems() {
-        return StartProblems.of(this);
+    public List<String> startProblems(Consumer<String> warnings) {
+        return StartProblems.of(this, warnings);
     }
 
     /**
@@ -522,7 +525,7 @@ public record NodeOptions(
      *
      * @throws IllegalArgumentException if the resulting options are invalid
      */
-    public NodeOptions with(java.util.function.Consumer<Draft> change) {
+    public NodeOptions with(Consumer<Draft> change) {
         Draft draft = JSON.convertValue(this, Draft.class);
         change.accept(draft);
         return OptionRules.build(draft);

@@ -6,7 +6,6 @@ import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.text.PathText;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -14,6 +13,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Finds the reasons why a node cannot start with options that are valid in themselves. It reads the
@@ -43,12 +44,12 @@ final class StartProblems {
         this.options = options;
     }
 
-    static List<String> of(NodeOptions options) {
+    static List<String> of(NodeOptions options, Consumer<String> warnings) {
         var found = new StartProblems(options);
         found.checkLimits();
         found.checkPorts();
         found.checkRaftAccess();
-        found.attempt("", () -> SecurityFiles.check(options));
+        found.checkFiles(warnings);
         found.checkStorage();
         return List.copyOf(found.problems);
     }
@@ -117,6 +118,19 @@ final class StartProblems {
         attempt("", () -> RaftMetadata.checkOptions(member));
     }
 
+    /** A pipe can be read only once, which is left to the node. */
+    private void checkFiles(Consumer<String> warnings) {
+        if (Stream.of(options.tlsCert(), options.tlsKey(), options.tlsCa(), options.tokensFile())
+                .map(Path::of)
+                .allMatch(
+                        file ->
+                                Files.isRegularFile(file)
+                                        || Files.isDirectory(file)
+                                        || !Files.exists(file))) {
+            attempt("", () -> SecurityFiles.check(options).forEach(warnings));
+        }
+    }
+
     private void checkStorage() {
         attempt("--data-dir: ", () -> checkDataDirText(options));
         Path existing = options.directory().toAbsolutePath();
@@ -136,14 +150,10 @@ final class StartProblems {
         }
     }
 
-    private interface Check {
-        void run() throws IOException;
-    }
-
-    private void attempt(String prefix, Check check) {
+    private void attempt(String prefix, Runnable check) {
         try {
             check.run();
-        } catch (IOException | IllegalArgumentException | MetadataStartException refused) {
+        } catch (IllegalArgumentException | MetadataStartException refused) {
             problems.add(prefix + refused.getMessage());
         }
     }

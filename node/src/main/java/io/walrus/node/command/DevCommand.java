@@ -3,7 +3,6 @@ package io.walrus.node.command;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.cli.CliStreams;
-import io.walrus.cli.ConnectionSetting;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
@@ -213,9 +212,7 @@ final class DevCommand implements Callable<Integer> {
     private int prompt(LocalCluster cluster) {
         // A token or TLS settings in the environment are meant for another cluster.
         var variables = new HashMap<>(streams.environment());
-        for (ConnectionSetting setting : ConnectionSetting.values()) {
-            variables.remove(setting.variable());
-        }
+        variables.keySet().removeAll(WalrusCommandLine.connectionVariables());
         return WalrusCommandLine.run(
                 streams.withEnvironment(variables),
                 new String[] {"--addr", cluster.addresses()},

@@ -88,7 +88,7 @@ public final class DoctorCommand implements Callable<Integer> {
             return 2;
         }
         ExposedPort.warnings(options).forEach(report::warning);
-        report.checkSettings(settings.problems(options));
+        report.checkSettings(settings.problems(options, report::warning));
         report.checkMachine();
         report.checkPort("client", hostOr(options.clientHost()), options.clientPort());
         report.checkPort("raft", hostOr(options.raftHost()), options.raftPort());

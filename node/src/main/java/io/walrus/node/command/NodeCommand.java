@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -97,7 +98,7 @@ class NodeCommand implements Callable<Integer> {
             if (printConfig) {
                 NodeOptions options = options();
                 out.println(options);
-                return canStart(options) ? 0 : MISUSED;
+                return canStart(options, this::report) ? 0 : MISUSED;
             }
             Path log = settings.logFile();
             if (log != null) {
@@ -121,8 +122,8 @@ class NodeCommand implements Callable<Integer> {
     }
 
     /** Reports each reason why the node cannot start. */
-    private boolean canStart(NodeOptions options) {
-        List<String> problems = settings.problems(options);
+    private boolean canStart(NodeOptions options, Consumer<String> warnings) {
+        List<String> problems = settings.problems(options, warnings);
         problems.forEach(this::report);
         return problems.isEmpty();
     }
@@ -160,7 +161,8 @@ class NodeCommand implements Callable<Integer> {
             creating.join().close().await();
             throw badOption;
         }
-        if (!canStart(options)) {
+        // The node logs these warnings itself.
+        if (!canStart(options, warning -> {})) {
             creating.join().close().await();
             return FAILED;
         }

@@ -1,6 +1,6 @@
 package io.walrus.node.command;
 
-import io.walrus.cli.ConnectionSetting;
+import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionVariables;
@@ -110,8 +110,8 @@ final class NodeSettings {
     }
 
     /** Returns the reasons why the process could not start with these options. */
-    List<String> problems(NodeOptions options) {
-        var problems = new ArrayList<>(options.startProblems());
+    List<String> problems(NodeOptions options, Consumer<String> warnings) {
+        var problems = new ArrayList<>(options.startProblems(warnings));
         Path log = logFile();
         if (log != null
                 && (Files.isDirectory(log) || (Files.exists(log) && !Files.isWritable(log)))) {
@@ -141,12 +141,10 @@ final class NodeSettings {
 
     private List<String> otherVariables() {
         var known = new ArrayList<>(OTHER_VARIABLES);
-        for (ConnectionSetting setting : ConnectionSetting.values()) {
-            // Unless the node has tokens, this one may be a misspelling that leaves the node open.
-            if (setting != ConnectionSetting.TOKEN_FILE
-                    || environment.containsKey("WALRUS_TOKENS_FILE")) {
-                known.add(setting.variable());
-            }
+        known.addAll(WalrusCommandLine.connectionVariables());
+        if (!environment.containsKey("WALRUS_TOKENS_FILE")) {
+            // This may be a misspelling that leaves the node without authentication.
+            known.remove("WALRUS_TOKEN_FILE");
         }
         return known;
     }

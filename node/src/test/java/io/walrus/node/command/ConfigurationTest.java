@@ -142,6 +142,7 @@ class ConfigurationTest {
                     --kafka-port=6000 --kafka-host=0.0.0.0        | --raft-port and --kafka-port are both 6000
                     --tls-cert=~/no.pem --tls-key=~/walrus.json   | no.pem: no such file
                     --tls-cert=~ --tls-key=~                      | it is a directory
+                    --tls-cert=~/walrus.json --tls-key=~/walrus.json | in PEM format
                     --raft-host=0.0.0.0                           | set a shared secret
                     --data-dir=~/walrus.json/data                 | it is not a directory
                     --config=HOME/walrus.json                     | a frame limit of 1 byte
@@ -158,6 +159,26 @@ class ConfigurationTest {
         assertThat(run(flags.replace("=HOME", "=" + directory).split(" "))).isEqualTo(2);
 
         assertThat(err.toString(UTF_8)).contains(told);
+    }
+
+    @Test
+    void tokensFileWithASecondObjectIsRefused() throws IOException {
+        Path tokens = saved("{\"tokens\": []}\n{\"tokens\": []}\n", UTF_8);
+        environment = Map.of("WALRUS_CLUSTER_SECRET", "secret");
+
+        assertThat(run("--tokens", tokens.toString())).isEqualTo(2);
+
+        assertThat(err.toString(UTF_8)).contains(tokens.toString(), "expected the end of the text");
+    }
+
+    @Test
+    void tildeIsAProblemForAnEmbeddedNode() {
+        NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.dataDir = "~/data");
+
+        assertThat(options.startProblems(warning -> {}))
+                .singleElement()
+                .asString()
+                .contains("write the full path");
     }
 
     @Test
