@@ -54,7 +54,7 @@ final class ElectionApi {
 
     private ElectLeadersResponseData reply(
             ClusterMetadata view, ElectLeadersRequestData data, boolean isPreferred) {
-        // Another broker stands in for a leader that has no Kafka port.
+        // Metadata names another broker if the leader has no Kafka port.
         Set<Integer> available =
                 isPreferred
                         ? services.brokers().all(view).stream()
