@@ -11,9 +11,16 @@ import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -172,6 +179,25 @@ final class KafkaMemoryTest {
                                 .records()
                                 .sizeInBytes())
                 .isBetween(1_000, 2_000);
+    }
+
+    @Test
+    void producerGetsTheAppendTimeWhileConsumersHoldTheMemoryForReplies() throws Exception {
+        var appended =
+                new NewTopic("appended", 1, (short) 1)
+                        .configs(Map.of("message.timestamp.type", "LogAppendTime"));
+        CLUSTER.admin().createTopics(List.of(appended)).all().get();
+        var record = new ProducerRecord<>("appended", 0, 1L, "k", "v");
+        occupy(Use.REPLIES, 16 << 10);
+
+        long told = CLUSTER.producer().send(record).get(30, TimeUnit.SECONDS).timestamp();
+
+        otherClients.close();
+        var consumer = CLUSTER.consumer();
+        consumer.assign(List.of(new TopicPartition("appended", 0)));
+        assertThat(consumer.poll(Duration.ofSeconds(60)))
+                .extracting(ConsumerRecord::timestamp)
+                .containsExactly(told);
     }
 
     @Test

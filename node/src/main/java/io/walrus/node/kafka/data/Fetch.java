@@ -178,28 +178,25 @@ final class Fetch {
                         request.rights(),
                         followsRedirects());
         for (PartitionFetch fetch : fetches) {
-            all =
-                    all.thenCompose(
-                            before -> {
-                                if (oversizedBytes > roundBytes) {
-                                    return CompletableFuture.completedStage(null);
-                                }
-                                int bytesBefore = fetch.bytes();
-                                return fetch.read(
-                                                round,
-                                                Math.max(0, bytesMax - replyBytes),
-                                                replyBytes == 0 ? roundBytes : 0)
-                                        .thenRun(
-                                                () -> {
-                                                    replyBytes += fetch.bytes() - bytesBefore;
-                                                    oversizedBytes =
-                                                            Math.max(
-                                                                    oversizedBytes,
-                                                                    fetch.oversizedBytes());
-                                                });
-                            });
+            all = all.thenCompose(before -> readPartition(fetch, round, bytesMax));
         }
         endRound(all, this::replyOrWait);
+    }
+
+    /** Reads nothing if the round must be repeated with the memory for a larger record. */
+    private CompletionStage<Void> readPartition(
+            PartitionFetch fetch, PartitionFetch.Round round, int bytesMax) {
+        if (oversizedBytes > roundBytes) {
+            return CompletableFuture.completedStage(null);
+        }
+        int bytesBefore = fetch.bytes();
+        return fetch.read(
+                        round, Math.max(0, bytesMax - replyBytes), replyBytes == 0 ? roundBytes : 0)
+                .thenRun(
+                        () -> {
+                            replyBytes += fetch.bytes() - bytesBefore;
+                            oversizedBytes = Math.max(oversizedBytes, fetch.oversizedBytes());
+                        });
     }
 
     /** Other clients log an error or pause for seconds, so this node reads for them instead. */

@@ -241,7 +241,6 @@ final class Produce {
             Reservation reserved,
             Unstarted next) {
         PartitionProduceResponse result = next.result();
-        StoredTopic stored = StoredTopic.of(partition);
         return reserved.closeAfter(
                         () -> {
                             ProducedBatch batch =
@@ -253,13 +252,7 @@ final class Produce {
                 .whenComplete(
                         (outcome, failure) ->
                                 next.turn().end(outcome instanceof AppendResult.Stored))
-                .thenCompose(
-                        outcome ->
-                                report(stored, outcome, result)
-                                        .thenCompose(
-                                                reported ->
-                                                        withAppendTime(
-                                                                partition, outcome, result)));
+                .thenCompose(outcome -> reportWithTime(partition, outcome, result));
     }
 
     private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {
@@ -271,15 +264,17 @@ final class Produce {
         return request.data(ProduceRequestData.class).acks() != 0;
     }
 
-    private CompletionStage<?> withAppendTime(
+    private CompletionStage<?> reportWithTime(
             TopicMetadata partition, AppendResult outcome, PartitionProduceResponse result) {
-        return outcome instanceof AppendResult.Stored stored
-                        && isAcknowledged()
-                        && result.errorCode() == Errors.NONE.code()
-                        && TopicSettings.usesAppendTime(partition.settings())
-                ? AppendTimes.of(services, StoredTopic.of(partition), stored)
-                        .thenAccept(result::setLogAppendTimeMs)
-                : CompletableFuture.completedStage(null);
+        StoredTopic topic = StoredTopic.of(partition);
+        CompletionStage<?> reported = report(topic, outcome, result);
+        if (outcome instanceof AppendResult.Stored stored
+                && isAcknowledged()
+                && TopicSettings.usesAppendTime(partition.settings())) {
+            return reported.thenCompose(done -> AppendTimes.of(services, topic, stored))
+                    .thenAccept(result::setLogAppendTimeMs);
+        }
+        return reported;
     }
 
     private CompletionStage<?> report(
