@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.utils.ByteUtils;
 
 /**
@@ -27,6 +28,14 @@ final class NegativeTimestamps {
     static void writeHeader(long timestamp, ByteBuffer out) {
         byte[] value = Long.toString(timestamp).getBytes(US_ASCII);
         out.put((byte) NAME.length).put(NAME).put((byte) (value.length + 1)).put(value);
+    }
+
+    /** Refuses a record whose own header would be removed, and replace the time of its append. */
+    static void requireNone(ByteBuffer bytes, int start) {
+        if (read(bytes, start) != NONE) {
+            throw new InvalidRecordException(
+                    "the header walrus.timestamp is reserved on a topic with LogAppendTime; rename it");
+        }
     }
 
     /**

@@ -172,6 +172,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
             int start = out.position() + Payloads.ROOM_BYTES;
             convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
             rules.checkRecord(out.position() - start, sentBytes);
+            if (!keepsTimestamps) {
+                NegativeTimestamps.requireNone(out, start);
+            }
             records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
             requireEnd(in);
             in.limit(end);

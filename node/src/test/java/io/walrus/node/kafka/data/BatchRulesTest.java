@@ -115,6 +115,20 @@ final class BatchRulesTest {
     }
 
     @Test
+    void producersHeaderCannotReplaceTheTimeOfTheAppend() {
+        Header[] own = {new RecordHeader("walrus.timestamp", new byte[] {'-', '5'})};
+        var batch =
+                MemoryRecords.withRecords(
+                        Compression.NONE, new SimpleRecord(3, new byte[1], null, own));
+
+        assertThatThrownBy(
+                        () ->
+                                Batches.produce(
+                                        batch, Map.of("message.timestamp.type", "LogAppendTime")))
+                .hasMessageContaining("walrus.timestamp is reserved");
+    }
+
+    @Test
     void refusalNamesTheRecordsWhoseTimestampsAreOutOfRange() {
         var limits =
                 Map.of(
