@@ -26,6 +26,7 @@ public final class AdminApis {
 
     public AdminApis(KafkaServices services) {
         var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
+        topicConfigs.warnAboutAll(services.metadata().view());
         this.logDirs = new LogDirsApi(services);
         this.quorum = new QuorumApi(services);
         this.elections = new ElectionApi(services);

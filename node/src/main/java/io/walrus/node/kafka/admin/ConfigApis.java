@@ -134,7 +134,9 @@ final class ConfigApis {
 
     private List<ConfigValue> ofTopic(ClusterMetadata view, TopicMetadata topic) {
         return configs.describe(
-                TopicConfigs.setOn(topic), view.retentionOf(topic), replicasOf(view, topic));
+                TopicConfigs.setOn(topic),
+                view.retentionOf(topic),
+                TopicConfigs.replicasOf(view, topic));
     }
 
     /** An empty name asks for the dynamic defaults of all brokers, of which there are none. */
@@ -318,12 +320,8 @@ final class ConfigApis {
     private void warnAbout(ClusterMetadata view, MetadataCommand applied) {
         if (applied instanceof PartitionCommand.ChangeSettings change) {
             TopicMetadata topic = view.topic(change.topic()).orElseThrow();
-            configs.warnAbout(topic.name(), change.set(), replicasOf(view, topic));
+            configs.warnAbout(topic.name(), change.set(), TopicConfigs.replicasOf(view, topic));
         }
-    }
-
-    private static int replicasOf(ClusterMetadata view, TopicMetadata topic) {
-        return Math.min(view.replicasOf(topic), view.nodes().size());
     }
 
     /** The rule changes first, so that a topic never looks compacted while it can lose records. */

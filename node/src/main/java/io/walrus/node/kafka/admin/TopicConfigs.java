@@ -9,9 +9,11 @@ import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.SegmentLimits;
 import java.util.ArrayList;
@@ -58,6 +60,7 @@ final class TopicConfigs {
     private static final String OWN_RATE =
             "the node's --rebalance-rate limits the copying of segments";
     private static final int SHOWN_LENGTH_MAX = 200;
+    private static final int LOGGED_TOPICS_MAX = 10;
     private static final long DAY_MILLIS = 86_400_000;
     private static final Validator ANY = (name, value) -> {};
 
@@ -137,7 +140,7 @@ final class TopicConfigs {
                         + ".");
         shortfalls.put(
                 TopicSettings.MESSAGE_BYTES_MAX,
-                new Shortfall(bytes -> Long.parseLong(bytes) > recordBytesMax, limit));
+                new Shortfall(bytes -> isAbove(bytes, recordBytesMax), limit));
         applied(
                 TopicSettings.TIMESTAMP_TYPE,
                 STRING,
@@ -162,6 +165,10 @@ final class TopicConfigs {
                 1,
                 atLeast(1),
                 "How many replicas must be live for a batch with acks=all. A batch is always acknowledged once a majority has it.");
+    }
+
+    private static boolean isAbove(String number, int limit) {
+        return number.matches("\\d{1,18}") && Long.parseLong(number) > limit;
     }
 
     private void addIgnored() {
@@ -232,6 +239,43 @@ final class TopicConfigs {
      * @param replicas the number of replicas of a segment
      */
     void warnAbout(String topic, Map<String, String> set, int replicas) {
+        List<String> found = shortfallsOf(set, replicas);
+        if (!found.isEmpty()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "these configs of topic {0} do not take effect as in Kafka: {1}",
+                    topic,
+                    String.join("; ", found));
+        }
+    }
+
+    /** Logs the same for existing topics, whose configs an earlier release or a restore has set. */
+    void warnAboutAll(ClusterMetadata view) {
+        List<TopicMetadata> affected =
+                KafkaTopics.all(view).stream()
+                        .filter(
+                                topic ->
+                                        !shortfallsOf(topic.settings(), replicasOf(view, topic))
+                                                .isEmpty())
+                        .toList();
+        affected.stream()
+                .limit(LOGGED_TOPICS_MAX)
+                .forEach(
+                        topic ->
+                                warnAbout(topic.name(), topic.settings(), replicasOf(view, topic)));
+        if (affected.size() > LOGGED_TOPICS_MAX) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} more topics have configs that do not take effect as in Kafka",
+                    affected.size() - LOGGED_TOPICS_MAX);
+        }
+    }
+
+    static int replicasOf(ClusterMetadata view, TopicMetadata topic) {
+        return Math.min(view.replicasOf(topic), view.nodes().size());
+    }
+
+    private List<String> shortfallsOf(Map<String, String> set, int replicas) {
         List<String> found = new ArrayList<>();
         shortfalls.forEach(
                 (name, shortfall) -> {
@@ -246,13 +290,7 @@ final class TopicConfigs {
                     "%s=%d (that many replicas must be live, but a batch is acknowledged once a majority has it)"
                             .formatted(TopicSettings.IN_SYNC_REPLICAS_MIN, inSync));
         }
-        if (!found.isEmpty()) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "these configs of topic {0} do not take effect as in Kafka: {1}",
-                    topic,
-                    String.join("; ", found));
-        }
+        return found;
     }
 
     /** Validates the configs of a topic, and returns them in the form in which they are stored. */
