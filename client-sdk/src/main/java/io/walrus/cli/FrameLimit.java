@@ -16,7 +16,8 @@ import java.util.Optional;
  * The longest request that a server accepts, and what follows from that for an import.
  *
  * @param marginBytes see {@link FrameParser#MARGIN_BYTES}; 0 for a server of an earlier release
- * @param recordBytesMax see {@link FrameParser#RECORD_BYTES_MAX}; 0 for a server before 0.3.0
+ * @param recordBytesMax see {@link FrameParser#RECORD_BYTES_MAX}; 0 for a server before 0.3.0 or
+ *     without a Kafka port
  */
 record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
 

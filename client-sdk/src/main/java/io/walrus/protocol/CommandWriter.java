@@ -76,15 +76,18 @@ public final class CommandWriter {
      * first that the server takes it.
      */
     public static int bodyBytesLimit(Command command, int frameBytesMax) {
-        Command inner = command.unpinned();
-        boolean isCopy =
-                inner instanceof BackupCommand.Load
-                        || inner instanceof Command.AppendNumbered
-                        || (inner instanceof RecordCommand.Append append
-                                && append.segment() > 0
-                                && append.producer() != 0);
-        return Math.max(frameBytesMax, isCopy ? FrameParser.RECORD_BYTES_MAX : 0)
+        return Math.max(frameBytesMax, isCopy(command) ? FrameParser.RECORD_BYTES_MAX : 0)
                 + marginBytes(command);
+    }
+
+    /** Whether a command has the form in which a restore or an import sends entries. */
+    static boolean isCopy(Command command) {
+        Command inner = command.unpinned();
+        return inner instanceof BackupCommand.Load
+                || inner instanceof Command.AppendNumbered
+                || (inner instanceof RecordCommand.Append append
+                        && append.segment() > 0
+                        && append.producer() != 0);
     }
 
     /**

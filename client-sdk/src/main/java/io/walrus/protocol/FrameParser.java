@@ -31,8 +31,8 @@ public final class FrameParser {
     public static final int MARGIN_BYTES = 32 << 10;
 
     /**
-     * The size of the largest record that a node stores whatever its frame limit is. Such a record
-     * arrives from a Kafka producer, and a node widens the margin so that it can be copied.
+     * The size of the largest record that a Kafka producer can store, whatever the frame limit is.
+     * A node with a Kafka port lets imports and restores copy such a record.
      */
     public static final int RECORD_BYTES_MAX = 16 << 20;
 
@@ -51,7 +51,7 @@ public final class FrameParser {
 
     private final boolean hasMargin;
     private int frameBytesMax;
-    private int marginBytes = MARGIN_BYTES;
+    private int recordBytesMax;
     private Buffer pending;
     private boolean refused;
 
@@ -116,14 +116,13 @@ public final class FrameParser {
         frameBytesMax = Math.max(frameBytesMax, newFrameBytesMax);
     }
 
-    /** Sets by how much a request that asks for the margin may exceed the limit. */
-    void setMargin(int newMarginBytes) {
-        marginBytes = newMarginBytes;
+    int frameBytesMax() {
+        return frameBytesMax;
     }
 
-    /** Returns the margin that a request with a record of this size needs beyond a frame limit. */
-    public static int marginFor(int recordBytes, int frameBytesMax) {
-        return Math.max(0, recordBytes - frameBytesMax) + MARGIN_BYTES;
+    /** Adds the margin to this size from now on, if it is above the limit. */
+    void admitRecords(int newRecordBytesMax) {
+        recordBytesMax = newRecordBytesMax;
     }
 
     /** Returns the number of buffered bytes of an incomplete frame, or 0 between frames. */
@@ -184,7 +183,8 @@ public final class FrameParser {
                         && 1 <= unflagged
                         && unflagged <= FRAME_BYTES_MAX_CEILING + MARGIN_BYTES;
         long length = usesMargin ? unflagged : announced;
-        int limit = usesMargin ? frameBytesMax + marginBytes : frameBytesMax;
+        int limit =
+                usesMargin ? Math.max(frameBytesMax, recordBytesMax) + MARGIN_BYTES : frameBytesMax;
         if (1 <= length && length <= limit) {
             return true;
         }

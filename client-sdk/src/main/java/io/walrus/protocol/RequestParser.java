@@ -70,14 +70,28 @@ public final class RequestParser implements FrameHandler {
         frames.raiseLimit(frameBytesMax);
     }
 
-    /** Sets the {@linkplain FrameParser#marginFor margin}, for a client that may copy records. */
-    public void setMargin(int marginBytes) {
-        frames.setMargin(marginBytes);
+    /**
+     * Lets the requests of imports and restores carry a record of this size, even if that is above
+     * the frame limit. Other requests of that size are refused.
+     */
+    public void admitCopies(int recordBytesMax) {
+        frames.admitRecords(recordBytesMax);
     }
 
     @Override
     public void onFrame(Buffer bytes, int start, int end) {
-        batch.add(commands.parse(bytes, start, end));
+        Request request = commands.parse(bytes, start, end);
+        int limit = frames.frameBytesMax();
+        if (end - start > limit + FrameParser.MARGIN_BYTES
+                && request instanceof Command command
+                && !CommandWriter.isCopy(command)) {
+            request =
+                    new CommandRefused(
+                            ErrorCode.TOO_LARGE,
+                            "only an import or a restore may exceed %d bytes, got %s with %d; send smaller entries or raise the limit"
+                                    .formatted(limit, command.verb(), end - start));
+        }
+        batch.add(request);
     }
 
     @Override

@@ -451,7 +451,7 @@ final class NodeWiring {
                 metadata.holder().storeId(),
                 options.frameBytesMax(),
                 FrameParser.MARGIN_BYTES,
-                memory.recordBytesMax(),
+                options.kafkaPort() == NodeOptions.NO_PORT ? 0 : memory.recordBytesMax(),
                 Arrays.stream(Verb.values()).map(Verb::name).toList());
     }
 

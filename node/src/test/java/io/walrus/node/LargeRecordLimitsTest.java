@@ -3,10 +3,13 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.node.access.NewToken;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,17 +39,31 @@ final class LargeRecordLimitsTest {
                                     draft.memoryBytesMax = MEMORY_BYTES;
                                     draft.tokensFile = tokens.toString();
                                     draft.clusterSecret = "s";
+                                    draft.kafkaPort = 0;
                                 });
                 RawClient stranger = node.connect();
                 RawClient admin = node.connect()) {
             assertThat(stranger.ask("HELLO")).contains("\"record_bytes_max\":4194304");
-            assertThat(stranger.sendBytes(Arrays.copyOf(flaggedPut(3 << 20), 4)).receive())
+            assertThat(stranger.sendBytes(Arrays.copyOf(imported(3 << 20), 4)).receive())
                     .startsWith("ERR TOO_LARGE");
 
             assertThat(admin.ask("AUTH " + ADMIN.token())).isEqualTo("OK");
             assertThat(admin.ask("REGISTER t")).isEqualTo("OK");
-            assertThat(admin.sendBytes(flaggedPut(4 << 20)).receive()).isEqualTo("OK");
-            assertThat(admin.sendBytes(Arrays.copyOf(flaggedPut(5 << 20), 4)).receive())
+            assertThat(admin.sendBytes(flaggedPut(2 << 20)).receive())
+                    .startsWith("ERR TOO_LARGE")
+                    .contains("only an import or a restore");
+            assertThat(admin.sendBytes(imported(4 << 20)).receive()).startsWith("OK");
+            assertThat(admin.sendBytes(Arrays.copyOf(imported(5 << 20), 4)).receive())
+                    .startsWith("ERR TOO_LARGE");
+        }
+    }
+
+    @Test
+    void nodeWithoutAKafkaPortKeepsItsFrameLimit() throws IOException {
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            assertThat(client.ask("HELLO")).contains("\"record_bytes_max\":0");
+            assertThat(client.sendBytes(Arrays.copyOf(imported(2 << 20), 4)).receive())
                     .startsWith("ERR TOO_LARGE");
         }
     }
@@ -55,10 +72,15 @@ final class LargeRecordLimitsTest {
     void readerWaitsForTheMemoryOfAnEntryThatIsLargerThanItExpected() throws IOException {
         var others = new MemoryOwner();
         try (NodeFixture node =
-                        NodeFixture.start(dir, draft -> draft.memoryBytesMax = MEMORY_BYTES);
+                        NodeFixture.start(
+                                dir,
+                                draft -> {
+                                    draft.memoryBytesMax = MEMORY_BYTES;
+                                    draft.kafkaPort = 0;
+                                });
                 RawClient client = node.connect()) {
             assertThat(client.ask("REGISTER t")).isEqualTo("OK");
-            assertThat(client.sendBytes(flaggedPut(3 << 20)).receive()).isEqualTo("OK");
+            assertThat(client.sendBytes(imported(3 << 20)).receive()).startsWith("OK");
             MemoryBudget replies = node.node().memory().budget(NodeMemory.Use.REPLIES);
             others.newReservation(replies).add(replies.limitBytes() / 2);
 
@@ -68,6 +90,13 @@ final class LargeRecordLimitsTest {
             others.close();
             assertThat(client.receiveBytes().length).isGreaterThan(3 << 20);
         }
+    }
+
+    private static byte[] imported(int entryBytes) {
+        Buffer frame = Buffer.buffer();
+        List<Buffer> entry = List.of(Buffer.buffer(new byte[entryBytes]));
+        CommandWriter.append(frame, new Command.AppendNumbered("t", 1, 7, 0, entry), 1 << 20);
+        return frame.getBytes();
     }
 
     /** The highest bit of the length asks for the margin. */

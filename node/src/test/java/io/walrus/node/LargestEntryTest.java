@@ -15,7 +15,6 @@ import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.junit.WalrusExtension;
-import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.TopicName;
 import java.io.ByteArrayOutputStream;
@@ -88,14 +87,13 @@ class LargestEntryTest {
 
     @Test
     void importDoesNotUseTheMarginForALargerEntry() throws IOException {
-        Path file =
-                Files.writeString(dir.resolve("larger"), line(FrameParser.RECORD_BYTES_MAX + 1));
+        Path file = Files.writeString(dir.resolve("larger"), line(FRAME_BYTES_MAX + 1));
         await(WALRUS.client().register("larger"));
 
         Run run = run("topic", "import", "larger", file.toString());
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("line 1", "frameBytesMax of at least 16777217");
+        assertThat(run.err()).contains("line 1", "frameBytesMax of at least 1200001");
     }
 
     private static String line(int entryBytes) {

@@ -39,7 +39,8 @@ public final class NodeReports {
      * @param version of this software
      * @param frameBytesMax longest body of a request
      * @param frameMarginBytes how much longer a request may be if it asks for the margin
-     * @param recordBytesMax what the margin is added to instead, if it exceeds the frame limit
+     * @param recordBytesMax what the margin is added to instead, if it exceeds the frame limit; 0
+     *     without a Kafka port, because only Kafka producers store larger records
      * @param verbs those that are served
      */
     public record Server(
@@ -78,6 +79,10 @@ public final class NodeReports {
         this.counts = counts;
         this.status = status;
         this.replicas = new ReplicaReports(status);
+    }
+
+    public Server server() {
+        return server;
     }
 
     /**

@@ -150,7 +150,7 @@ final class ClientSession {
         }
         if (!isIntroduced && dispatcher.isIntroduced()) {
             isIntroduced = true;
-            intake.admitLargeRecords();
+            intake.admitLargeRecords(dispatcher.recordBytesMax());
         }
         intake.add(read);
         startReceived();

@@ -95,6 +95,11 @@ final class RequestDispatcher {
         return gate.isIntroduced();
     }
 
+    /** The size of the largest record that HELLO offers to import or restore. */
+    int recordBytesMax() {
+        return reports.server().recordBytesMax();
+    }
+
     /** Owns the memory of the connection. The session closes it when the connection ends. */
     MemoryOwner memory() {
         return memory;

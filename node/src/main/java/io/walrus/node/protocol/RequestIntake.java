@@ -7,7 +7,6 @@ import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
-import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
 import java.util.ArrayDeque;
@@ -45,7 +44,6 @@ final class RequestIntake {
     private long parkedBytes;
 
     private @Nullable Reservation awaited;
-    private final int frameBytesMax;
     private boolean isPeer;
     private boolean isClosed;
 
@@ -59,7 +57,6 @@ final class RequestIntake {
             Context context,
             Runnable unblocked) {
         this.parser = new RequestParser(frameBytesMax);
-        this.frameBytesMax = frameBytesMax;
         this.memory = memory;
         this.context = context;
         this.unblocked = unblocked;
@@ -71,14 +68,11 @@ final class RequestIntake {
     void servePeer(int frameBytesMax) {
         isPeer = true;
         parser.raiseLimit(frameBytesMax);
-        parser.setMargin(FrameParser.MARGIN_BYTES);
     }
 
     /** Lets an authenticated client restore or import the largest record that a topic can hold. */
-    void admitLargeRecords() {
-        if (!isPeer) {
-            parser.setMargin(FrameParser.marginFor(memory.recordBytesMax(), frameBytesMax));
-        }
+    void admitLargeRecords(int recordBytesMax) {
+        parser.admitCopies(recordBytesMax);
     }
 
     void add(Buffer read) {
