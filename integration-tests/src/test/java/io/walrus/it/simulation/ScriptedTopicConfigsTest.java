@@ -102,15 +102,18 @@ final class ScriptedTopicConfigsTest {
                 Map.of("min.insync.replicas", "3"),
                 (script, partition) -> {
                     store(script, partition, 1);
-                    Machine down = script.cluster.machines.get(0);
-                    down.kill();
-                    time.runFor(5_000);
-                    assertThat(send(script, partition, 1)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+                    for (int i = 0; i < 3; i++) {
+                        Machine down = script.cluster.machines.get(i);
+                        down.kill();
+                        time.runFor(20_000);
+                        assertThat(send(script, partition, 1))
+                                .isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
 
-                    down.start();
-                    new Convergence(script.cluster).await();
+                        down.start();
+                        new Convergence(script.cluster).await();
 
-                    store(script, partition, 1);
+                        store(script, partition, 1);
+                    }
                 });
     }
 
