@@ -278,8 +278,10 @@ final class ClusterConsoleTest {
                 "node " + stopped + ", which is down",
                 "x-single\t≥ 1",
                 "x-steady\t1\t");
+        page.awaitText("#health li", "Node " + stopped + " is not responding");
         page.pressEnterOn("#list a");
         page.awaitText("#entries-problems", "This page is incomplete.");
+        page.awaitText("#figures", "1", "replica per segment", "missing replica");
 
         await().until(() -> cluster.ask("REMOVE " + stopped + " force").equals("OK"));
         await("the entries on both sides of a lost segment")

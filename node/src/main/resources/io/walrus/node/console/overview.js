@@ -58,7 +58,7 @@ const healthPoller = new Poller(() => api('health'), health => {
   reasons = health.reasons;
   const [mood, sign, sentence] = VERDICTS[health.verdict];
   const unchecked = health.partly_checked.length === 0 ? '' : ` Some nodes (${health.partly_checked.join(', ')}) run an earlier release, which does not report all faults.`;
-  say(mood, sign, sentence + unchecked, reasons.map(reason => reason.message));
+  say(mood, sign, sentence + unchecked, causesFirst(reasons).map(reason => reason.message));
   draw();
 }, error => say('bad', '✕', `${error.message} This page shows the last known state and will reconnect automatically.`, []), HEALTH_MILLIS);
 
@@ -66,6 +66,16 @@ export function startStatus(viewer) {
   seesAll = viewer.seesAll;
   statePoller.restart();
   healthPoller.restart();
+}
+
+/** These reasons say which data is out of reach, and so why requests fail. */
+const UNREACHABLE = ['no_offsets', 'segments_unavailable', 'group_not_loaded'];
+
+/** The node at fault comes first. Failing requests would point at a live node, so they are left out if an outage explains them. */
+function causesFirst(all) {
+  const faults = all.filter(reason => reason.code in NODE_FAULTS);
+  const isExplained = faults.length > 0 && all.some(reason => UNREACHABLE.includes(reason.code));
+  return [...faults, ...all.filter(reason => !faults.includes(reason) && !(isExplained && reason.code === 'requests_failing'))];
 }
 
 /** A screen reader announces each change, so an unchanged verdict is left alone. */

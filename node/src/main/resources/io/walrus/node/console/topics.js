@@ -59,7 +59,7 @@ const TABS = new Map([
 ]);
 
 export function topicPage(name) {
-  const warnings = el('div', {role: 'status'});
+  const warnings = el('div', {id: 'topic-problems', role: 'status'});
   const figures = el('ul', {className: 'tiles', id: 'figures'});
   const tabs = el('nav', {className: 'tabs', 'aria-label': 'Parts of this topic'});
   const body = el('div');
@@ -69,9 +69,9 @@ export function topicPage(name) {
 
   const poller = new Poller(() => api('cluster/topic', {topic: name}), answer => {
     topic = answer;
-    fill(warnings, problems(topic));
+    fill(warnings, topic.problemCount > 0 && el('div', {className: 'totals'}, problems(topic)));
     tabs.hidden = body.hidden = false;
-    fill(figures, tiles([[total(topic, 'entries'), 'entries'], [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
+    fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'], [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
       [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
       ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [retention(topic.retention), 'retention']]));
     if (view) view.onTopic?.(topic); else showTab();
