@@ -108,7 +108,7 @@ class Library:
         self.produce(cluster, topic, sample(0, 30))
         self.expect_next(cluster, topic, sample(0, 30))
         for mechanism in SCRAM:
-            expect(topic in json.loads(self.call(replace(cluster, mechanism=mechanism), "list")), True)
+            expect(topic in json.loads(self.call(replace(cluster, mechanism=mechanism), "list"))["topics"], True)
         stranger = Cluster(cluster.bootstrap, "not-the-token")
         refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(replace(stranger, mechanism=SCRAM[0])))
         return refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(stranger))
