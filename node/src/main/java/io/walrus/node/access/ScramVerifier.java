@@ -10,6 +10,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -130,20 +132,23 @@ public final class ScramVerifier {
 
     private static ScramVerifier derive(
             Mechanism mechanism, String password, byte[] salt, int iterations) {
-        Mac mac = macOf(mechanism, utf8(password));
-        mac.update(salt);
-        byte[] round = mac.doFinal(new byte[] {0, 0, 0, 1});
-        byte[] salted = round.clone();
-        for (int i = 1; i < iterations; i++) {
-            round = mac.doFinal(round);
-            for (int at = 0; at < salted.length; at++) {
-                salted[at] = (byte) (salted[at] ^ round[at]);
-            }
-        }
-        Mac keys = macOf(mechanism, salted);
+        Mac keys = macOf(mechanism, salted(mechanism, password, salt, iterations));
         byte[] storedKey = TokenHash.digest(mechanism.digest, keys.doFinal(utf8("Client Key")));
         return new ScramVerifier(
                 mechanism, iterations, salt, storedKey, keys.doFinal(utf8("Server Key")));
+    }
+
+    /** SCRAM's function Hi is PBKDF2, for which the JDK encodes a password as UTF-8. */
+    private static byte[] salted(
+            Mechanism mechanism, String password, byte[] salt, int iterations) {
+        var spec = new PBEKeySpec(password.toCharArray(), salt, iterations, 8 * mechanism.keyBytes);
+        try {
+            return SecretKeyFactory.getInstance("PBKDF2With" + mechanism.mac)
+                    .generateSecret(spec)
+                    .getEncoded();
+        } catch (GeneralSecurityException everyJdkHasIt) {
+            throw new IllegalStateException(everyJdkHasIt);
+        }
     }
 
     private static Mac macOf(Mechanism mechanism, byte[] key) {
