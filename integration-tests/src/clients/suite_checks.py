@@ -82,7 +82,7 @@ def judge(status: Status | None, listed: ExpectedFailure | None, output: str) ->
             return Verdict.UNEXPECTED, "is not an expected failure"
         return (Verdict.PASSED, "") if status is Status.PASSED else (Verdict.SKIPPED, "was skipped")
     if status is not Status.FAILED:
-        found = {Status.PASSED: "passed", Status.SKIPPED: "was skipped", None: "had no result of its own"}[status]
+        found = {Status.PASSED: "passed", Status.SKIPPED: "was skipped", None: "did not run"}[status]
         return Verdict.UNEXPECTED, f"{found}, but {LIST.name} lists it under [{listed.reason}]"
     if not listed.output.search(output):
         return Verdict.UNEXPECTED, f"failed without '{listed.output.pattern}', which [{listed.reason}] expects"
@@ -95,6 +95,11 @@ def run_test(name: str, suite: Suite, test: str, expected: Sequence[ExpectedFail
     statuses = suite.run(test, log)
     output = log.read_text(errors="replace")
     listed = {failure.test: failure for failure in expected if within(failure.test, test)}
+    # A listed test stands for all of its subtests.
+    for part in [part for part in statuses if part not in listed]:
+        for parent in filter(lambda parent: within(part, parent), listed):
+            if statuses.pop(part, None) is Status.FAILED:
+                statuses[parent] = Status.FAILED
     parts = {part: judge(statuses.get(part), listed.get(part), output) for part in [*statuses, *listed]}
     verdict = min((verdict for verdict, _ in parts.values()), key=list(Verdict).index)
     report = [f"{verdict.value:8} {name} {test} ({time.monotonic() - start:.1f} s)"]
