@@ -42,10 +42,84 @@ import java.util.function.Consumer;
  * #with}, or read them from JSON using {@link #fromJson}. The constructor throws an {@link
  * IllegalArgumentException} if an option is invalid.
  *
- * <p>Each component has the name of its key in a configuration file. The page configuration.md
- * describes them all, and so does {@code walrus node --help}. A port of 0 picks a free port, and
- * {@link #NO_PORT} disables the client, HTTP or Kafka port. An empty string means that an option is
- * not set.
+ * @param nodeId the unique id of this node in the cluster, 1 or higher; a data directory is
+ *     permanently tied to one id
+ * @param dataDir the directory in which the node stores all of its files
+ * @param instanceKey the subdirectory to use when several nodes share one data directory, or empty
+ *     for none
+ * @param clientHost the address to listen on for clients
+ * @param clientPort the port to listen on for clients; 0 picks a free port at every start, and -1
+ *     disables the port, for a single-node cluster that is used only through {@link
+ *     WalrusNode#client}
+ * @param raftHost the address to listen on for Raft traffic
+ * @param raftPort the port to listen on for Raft traffic; 0 picks a free port at the first start
+ * @param raftAdvertiseHost the host or {@code host:port} that other nodes use to reach the Raft
+ *     port, or empty to use the Raft host
+ * @param clientAdvertise the {@code host:port} that other nodes use to reach the client port, or
+ *     empty to use the client host and port
+ * @param join the Raft addresses of members of the cluster to join; if the list is empty, a node
+ *     with an empty data directory creates a new cluster
+ * @param clusterSecret the secret shared by all nodes of the cluster; required if tokens are used
+ *     or the Raft host is not a loopback address
+ * @param allowInsecure whether the Raft port may listen on a non-loopback address without a cluster
+ *     secret
+ * @param fsync when entries are synced to disk: {@code each}, {@code none}, {@code window:<ms>} or
+ *     {@code <ms>}
+ * @param reads how GET behaves when a node dies, for topics that have no rule of their own: {@code
+ *     at-most-once} or {@code at-least-once}. Both can skip an entry whose reply is lost. The
+ *     former is stored and printed as {@code strictly-at-once}, so that earlier releases can read
+ *     it
+ * @param segmentEntriesMax the number of entries at which a segment is rolled over
+ * @param segmentBytesMax the total payload size, in bytes, at which a segment is rolled over
+ * @param monitorMillis the interval between checks for segments to roll over or remove
+ * @param rpcTimeoutMillis the maximum time that a request waits for a leader or for a metadata
+ *     change to commit
+ * @param frameBytesMax the maximum size of a frame's body
+ * @param connectionsMax the maximum number of open client connections
+ * @param topicsMax the number of topics in the cluster at which this node refuses to create more
+ * @param inFlightRequestsMax the maximum number of unanswered requests per connection
+ * @param inFlightBytesMax the maximum total size of unanswered requests per connection
+ * @param idleMillis the time after which an idle connection is closed; 0 disables the timeout
+ * @param frameMillis the maximum time to receive a complete frame
+ * @param slowReaderMillis the time after which a connection is closed if its client does not read
+ *     replies
+ * @param storageWorkers the number of threads in the storage pool
+ * @param httpHost the address to listen on for HTTP
+ * @param httpPort the port for metrics, health checks, the JSON API and the console; 0 picks a free
+ *     port, and -1 disables the port
+ * @param httpConnectionsMax the maximum number of open HTTP connections
+ * @param httpRequestMillis the maximum time to receive an HTTP request, or for a response to make
+ *     no progress, before the connection is closed
+ * @param httpTls whether the HTTP port serves HTTPS with the client port's certificate; if the
+ *     client port requires client certificates, so does the HTTP port
+ * @param tlsCert the PEM file with the client port's certificate chain, or empty for plain TCP
+ * @param tlsKey the PEM file with the certificate's unencrypted private key
+ * @param tlsCa the PEM file with the certificate authority that must have issued the certificates
+ *     of clients and other nodes; if empty, clients present no certificate and all nodes share one
+ * @param tokensFile the file that lists the client tokens and their rights, or empty to disable
+ *     authentication
+ * @param replicas the number of nodes that store each segment; applies only when this node creates
+ *     a new cluster
+ * @param storage the I/O backend of the log: {@code mapped}, {@code channel}, {@code io-uring} or
+ *     {@code auto}
+ * @param memoryBytesMax the total memory budget for the requests, replies and read-ahead of all
+ *     connections; 0 means a third of the heap, but at most half of the direct memory
+ * @param kafkaPort the port for Kafka clients; 0 picks a free port, and -1 disables the port
+ * @param kafkaHost the address to listen on for Kafka clients, or empty to use the client host
+ * @param kafkaAdvertise the host or {@code host:port} that Kafka clients use to reach this node, or
+ *     empty to derive it from the address that the node listens on
+ * @param kafkaAutoCreate whether Kafka clients create the topics that they use
+ * @param kafkaPartitions the default number of partitions of a topic that a Kafka client creates
+ * @param zone the failure domain of this node, such as a rack or an availability zone, or empty for
+ *     none
+ * @param rebalanceRate the maximum number of bytes per second that this node copies to rebalance
+ *     segments; 0 turns rebalancing off
+ * @param raftTls whether Raft traffic uses TLS with the client port's certificate: {@code off},
+ *     {@code optional} (wherever both nodes have one) or {@code required}
+ * @param bootstrap whether node 1 creates the cluster if every node in {@code join} reports that it
+ *     has an empty data directory; it has no effect on other nodes
+ * @param kafkaRebalanceDelayMillis the time that an empty Kafka consumer group waits for more
+ *     members before its first assignment
  */
 public record NodeOptions(
         int nodeId,

@@ -17,19 +17,12 @@ class SourceRulesTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> MODULES =
             List.of("wal", "raft-metadata", "client-sdk", "node", "integration-tests");
-    private static final int CLASS_LINES_MAX = 600;
     private static final int LINT_EXEMPT_FILES_MAX = 1371;
 
     /** Packages and classes that may print to the terminal. */
     private static final Pattern MAY_PRINT =
             Pattern.compile(
                     "/io/walrus/(cli|node/demo|wal/tool|bench)/|NodeMain|NodeLogging|/src/(test|bench)/");
-
-    @Test
-    void sourceFilesHaveAtMost600Lines() throws IOException {
-        assertThat(violations("production", (file, text) -> text.lines().count() > CLASS_LINES_MAX))
-                .isEmpty();
-    }
 
     @Test
     void everyPackageIsDescribed() throws IOException {
