@@ -249,9 +249,10 @@ final class SegmentWriter {
                 write(unwritten, true);
                 unwritten = null;
             }
+            SegmentLimits limits = gate.limitsOf(id);
             QueuedAppend next = queue.poll();
             while (next != null) {
-                stopIfFullFor(next);
+                stopIfFullFor(next, limits);
                 if (stopped) {
                     refuse(next, "the segment is closed for writing");
                 } else if (next.pipeline.isAborted() || !mayWrite()) {
@@ -264,7 +265,7 @@ final class SegmentWriter {
                 next = mayWait ? queue.poll() : null;
             }
             if (isDone) {
-                stopIf(isFull());
+                stopIf(isFull(limits));
                 sawStop = stopped;
                 if (sawStop) {
                     lastWrite.whenComplete((offset, failure) -> halted.complete(null));
@@ -288,16 +289,16 @@ final class SegmentWriter {
      * A request that must stay together and does not fit ends the segment, unless the segment is
      * empty.
      */
-    private void stopIfFullFor(QueuedAppend next) {
+    private void stopIfFullFor(QueuedAppend next, SegmentLimits limits) {
         boolean tooBig =
                 next.request.isAtomic()
                         && next.request.count() > entriesLeft()
                         && written.get() > 0;
-        stopIf(isFull() || tooBig || isTooOld());
+        stopIf(isFull(limits) || tooBig || isTooOld(limits));
     }
 
-    private boolean isTooOld() {
-        long ageMillisMax = gate.limitsOf(id).ageMillisMax();
+    private boolean isTooOld(SegmentLimits limits) {
+        long ageMillisMax = limits.ageMillisMax();
         return ageMillisMax < Long.MAX_VALUE
                 && written.get() > 0
                 && TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - firstWriteNanos)
@@ -311,8 +312,8 @@ final class SegmentWriter {
         }
     }
 
-    private boolean isFull() {
-        long ofTopic = gate.limitsOf(id).bytesMax();
+    private boolean isFull(SegmentLimits limits) {
+        long ofTopic = limits.bytesMax();
         return written.get() >= options.segmentEntriesMax()
                 || writtenBytes.get() >= (ofTopic > 0 ? ofTopic : options.segmentBytesMax())
                 || producers.isFull();
