@@ -13,12 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -90,6 +93,26 @@ class BackupClusterTest {
                                             == 3);
             assertThat(state(three, "jobs").getJsonObject("replicas").getJsonArray("1")).hasSize(2);
             continuesWork(three);
+        }
+    }
+
+    @Test
+    void groupConfigsAreRestored() throws Exception {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, "billing");
+        var session = new ConfigEntry("consumer.session.timeout.ms", "50000");
+        try (var source = withKafka("a", 1);
+                Admin admin = Admin.create(kafka(source))) {
+            var change = new AlterConfigOp(session, AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(group, List.of(change))).all().get();
+            source.cli("backup " + dir.resolve("backup")).succeeded();
+        }
+        try (var target = withKafka("b", 1);
+                Admin admin = Admin.create(kafka(target))) {
+            target.cli("restore " + dir.resolve("backup")).succeeded();
+
+            assertThat(admin.describeConfigs(List.of(group)).all().get().values())
+                    .extracting(config -> config.get(session.name()).value())
+                    .containsExactly(session.value());
         }
     }
 
