@@ -141,6 +141,23 @@ final class ScriptedEpochsTest {
     }
 
     @Test
+    void unknownProducerDoesNotPassRefusedBatchesAfterResendingOnlyTheOldest() {
+        run(
+                client -> {
+                    KafkaLink link = client.ports.connect(client.leader());
+                    client.script.clients.insist(new Command.Delete(TOPIC));
+                    assertThat(client.send(link, 0, 0, 1, 0))
+                            .containsOnly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                    client.create();
+
+                    assertThat(client.send(link, 0, 2))
+                            .containsExactly(OUT_OF_ORDER_SEQUENCE_NUMBER);
+                    assertThat(client.send(link, 0, 0, 1, 2)).containsOnly(NONE);
+                    assertThat(client.stored()).containsExactly("0.0", "0.1", "0.2");
+                });
+    }
+
+    @Test
     void secondBatchWaitsForAFirstOneThatTheFormerLeaderForwards() {
         run(
                 client -> {

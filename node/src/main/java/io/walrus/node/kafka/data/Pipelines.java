@@ -46,9 +46,17 @@ final class Pipelines {
     /**
      * The latest batch of a pipeline.
      *
+     * @param sentEnd the end of all batches that the pipeline has seen, which is beyond {@code
+     *     nextSequence} if this batch is a retry
      * @param isAhead becomes true once it is stored or has been resubmitted, and false if it fails
      */
-    private record Tail(int nextSequence, CompletableFuture<Boolean> isAhead) {}
+    private record Tail(int nextSequence, int sentEnd, CompletableFuture<Boolean> isAhead) {
+
+        /** A producer may send a new batch right after it has resent only its oldest one. */
+        boolean precedes(int sequence) {
+            return distance(nextSequence, sequence) <= distance(nextSequence, sentEnd);
+        }
+    }
 
     private final KafkaServices services;
     private final Map<Key, Tail> unstored = new LinkedHashMap<>();
@@ -70,11 +78,7 @@ final class Pipelines {
                         data.index(),
                         batch.producerId(),
                         batch.producerEpoch());
-        var tail =
-                new Tail((batch.lastSequence() + 1) & Integer.MAX_VALUE, new CompletableFuture<>());
-        Tail before = replace(key, tail);
-        boolean follows = before != null && before.nextSequence() == batch.baseSequence();
-        return new Turn(request, key, tail, follows ? before : null);
+        return enqueue(request, key, batch);
     }
 
     private static @Nullable DefaultRecordBatch numberedBatchIn(PartitionProduceData data) {
@@ -93,13 +97,26 @@ final class Pipelines {
         }
     }
 
-    private synchronized @Nullable Tail replace(Key key, Tail tail) {
+    private synchronized Turn enqueue(KafkaRequest request, Key key, DefaultRecordBatch batch) {
         Tail before = unstored.remove(key);
+        int next = (batch.lastSequence() + 1) & Integer.MAX_VALUE;
+        int sentEnd = before == null ? next : later(next, before.sentEnd());
+        var tail = new Tail(next, sentEnd, new CompletableFuture<>());
         unstored.put(key, tail);
         if (unstored.size() > PIPELINES_MAX) {
             unstored.remove(unstored.keySet().iterator().next());
         }
-        return before;
+        boolean follows = before != null && before.precedes(batch.baseSequence());
+        return new Turn(request, key, tail, follows ? before : null);
+    }
+
+    /** Sequence numbers wrap from 2^31 - 1 to 0. */
+    private static int distance(int from, int to) {
+        return (to - from) & Integer.MAX_VALUE;
+    }
+
+    private static int later(int one, int other) {
+        return distance(one, other) < distance(other, one) ? other : one;
     }
 
     private synchronized void remove(Key key, Tail tail) {
