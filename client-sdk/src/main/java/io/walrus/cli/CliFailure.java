@@ -26,13 +26,12 @@ final class CliFailure extends RuntimeException {
     }
 
     static CliFailure of(String before, WalrusClientException failure) {
+        String error = FailureWording.withoutRequest(String.valueOf(failure.getMessage()));
         return switch (failure.kind()) {
-            case REFUSED ->
-                    new CliFailure(ExitCode.REFUSED, before + "ERR " + failure.getMessage());
-            case INVALID, MALFORMED ->
-                    new CliFailure(ExitCode.REFUSED, before + failure.getMessage());
+            case REFUSED -> new CliFailure(ExitCode.REFUSED, before + "ERR " + error);
+            case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);
             case CANNOT_CONNECT, INTERRUPTED, CONNECTION_LOST, TIMED_OUT, OVERLOADED, CLOSED ->
-                    new CliFailure(ExitCode.UNREACHABLE, before + failure.getMessage());
+                    new CliFailure(ExitCode.UNREACHABLE, before + error);
         };
     }
 

@@ -36,7 +36,16 @@ final class FailureWording {
 
     /** Returns a message in which commands have replaced the verbs. */
     static String inCommands(String message) {
-        return withoutOwnRequest(adviceInCommands(message));
+        return withoutOwnVerb(adviceInCommands(message));
+    }
+
+    /**
+     * Replaces the request that prefixes an error of the client library by its topic. Do not pass
+     * other text, in which a file, a topic or a line of input could look like a request.
+     */
+    static String withoutRequest(String error) {
+        return error.replaceAll(REQUEST.formatted(" ([\\w.@-]+)"), "$1topic $2: ")
+                .replaceAll(REQUEST.formatted(""), "$1");
     }
 
     /** Names the command that failed, such as {@code walrus backup}, in a reworded message. */
@@ -74,7 +83,7 @@ final class FailureWording {
     }
 
     /** Replaces the verb that the command has sent. */
-    private static String withoutOwnRequest(String message) {
+    private static String withoutOwnVerb(String message) {
         return message.replaceFirst(
                         "no such command: .?(APPENDR|READR|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
                         NEEDS_UPGRADE)
@@ -89,8 +98,6 @@ final class FailureWording {
                         "(to run|to repeat|not support|server refused) " + VERB,
                         "$1 " + THIS_COMMAND)
                 .replaceAll(VERB + "( serves one| applies to all)", THIS_COMMAND + "$1")
-                .replaceAll("the reply to " + VERB, "the reply")
-                .replaceAll(REQUEST.formatted(" ([\\w.@-]+)"), "$1topic $2: ")
-                .replaceAll(REQUEST.formatted(""), "$1");
+                .replaceAll("the reply to " + VERB, "the reply");
     }
 }

@@ -70,7 +70,7 @@ record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
         if (!failures.isEmpty()) {
             warnings.accept(
                     "warning: Kafka consumer groups may be missing from this output: "
-                            + failures.get(0).message());
+                            + FailureWording.withoutRequest(failures.get(0).message()));
         }
         Map<String, ReadableEntries> entries =
                 entriesOf(

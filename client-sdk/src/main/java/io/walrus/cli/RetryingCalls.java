@@ -69,7 +69,7 @@ final class RetryingCalls {
                 throw new IllegalStateException(failed.getCause());
             }
             unanswered = failure;
-            return new Reply.Err(ErrorCode.TIMED_OUT, failure.getMessage());
+            return new Reply.Err(ErrorCode.TIMED_OUT, CliFailure.of(failure).getMessage());
         }
     }
 

@@ -144,7 +144,9 @@ final class ServerConnection implements AutoCloseable {
     }
 
     static CliFailure refused(Reply.Err err) {
-        return new CliFailure(ExitCode.REFUSED, "ERR " + err.code() + " " + err.message());
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
     }
 
     static <T> T await(Future<T> future) {

@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -31,7 +32,7 @@ class FailureWordingTest extends CliAtServer {
             })
     void noVerbReachesTheUser(String message) {
         for (Verb verb : Verb.values()) {
-            assertThat(FailureWording.inCommands(message.formatted(verb)))
+            assertThat(reworded(message.formatted(verb)))
                     .doesNotContainPattern("\\b" + verb + "\\b");
         }
     }
@@ -45,8 +46,14 @@ class FailureWordingTest extends CliAtServer {
                 "unknown topic GET; create it with REGISTER GET | unknown topic GET; create it with walrus topic create GET"
             },
             quoteCharacter = '`')
-    void topicsKeepTheirNames(String message, String reworded) {
-        assertThat(FailureWording.inCommands(message)).isEqualTo(reworded);
+    void topicsKeepTheirNames(String message, String expected) {
+        assertThat(reworded(message)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CATALOG: no entries", "log, line 1: found 'a: GET index.html: 200'"})
+    void namesAndInputThatLookLikeARequestAreKept(String message) {
+        assertThat(new CliFailure(ExitCode.REFUSED, message)).hasMessage(message);
     }
 
     @Test
@@ -68,5 +75,12 @@ class FailureWordingTest extends CliAtServer {
         CliRun run = run("get", "t", option, "wt-" + "x".repeat(43));
 
         assertThat(run.err()).contains("(hidden)").doesNotContain("wt-");
+    }
+
+    private static String reworded(String error) {
+        return CliFailure.of(
+                        WalrusClientException.notSent(
+                                WalrusClientException.Kind.TIMED_OUT, error, null))
+                .getMessage();
     }
 }
