@@ -6,12 +6,10 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicRecord;
-import io.walrus.text.TimeSpan;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;
 
-/** Warns once if a topic's retention removes an entry before any group may deliver it. */
+/** Warns once if a topic's retention may remove an entry before any group may deliver it. */
 final class DelayWarning {
 
     private final String topic;
@@ -37,18 +35,22 @@ final class DelayWarning {
     }
 
     void check(long notBeforeMillis) {
-        if (hasWarned
-                || rule.ageMillis() <= 0
-                || rule.unread()
-                || notBeforeMillis - System.currentTimeMillis() < rule.ageMillis()) {
+        if (hasWarned || rule.unread() || notBeforeMillis == TopicRecord.NO_TIME) {
             return;
         }
-        hasWarned = true;
-        notes.accept(
-                "warning: %s keeps entries for %s, so an entry that is due at %s may be removed before a group delivers it; raise the limit or add --keep-unread with 'walrus topic retention %1$s'"
-                        .formatted(
-                                topic,
-                                TimeSpan.text(Duration.ofMillis(rule.ageMillis())),
-                                Instant.ofEpochSecond(notBeforeMillis / 1_000)));
+        long delayMillis = notBeforeMillis - System.currentTimeMillis();
+        boolean expires = rule.ageMillis() > 0 && delayMillis >= rule.ageMillis();
+        boolean mayBePushedOut = delayMillis > 0 && (rule.bytes() > 0 || rule.entries() > 0);
+        if (expires || mayBePushedOut) {
+            hasWarned = true;
+            // A rule is replaced as a whole, so --keep-unread alone would drop the limits.
+            notes.accept(
+                    "warning: %s keeps only %s, so an entry that is due at %s may be removed before a group delivers it%s; with 'walrus topic retention %1$s', raise the limits or repeat them with --keep-unread"
+                            .formatted(
+                                    topic,
+                                    RetentionText.kept(rule),
+                                    Instant.ofEpochSecond(notBeforeMillis / 1_000),
+                                    expires ? "" : " if newer entries fill that limit"));
+        }
     }
 }

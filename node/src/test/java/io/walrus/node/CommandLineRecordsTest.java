@@ -115,6 +115,16 @@ class CommandLineRecordsTest {
     }
 
     @Test
+    void delayInATopicWithASizeOrCountLimitGetsAWarning() {
+        run("topic create few --keep-entries 10").succeeded();
+        run("topic create small --keep-bytes 1GiB").succeeded();
+
+        assertThat(run("put few --delay 1h x").err()).contains("keeps only 10 entries", "if newer");
+        assertThat(run("put small --delay 1h x").err()).contains("if newer entries fill");
+        assertThat(run("put few --not-before 2001-01-01 x").err()).isEqualTo("OK\n");
+    }
+
+    @Test
     void promptTakesOptionsBeforeTheData() {
         run(
                         "",
