@@ -126,6 +126,30 @@ class LauncherTest {
     }
 
     @Test
+    void profileNamedLikeACommandDoesNotSelectTheOptionsOfANode(@TempDir Path home)
+            throws IOException {
+        Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+
+        for (String line :
+                List.of("--profile dev get t", "--profile=dev get t", "profile use dev")) {
+            assertThat(javaArguments(home, line)).contains("TieredStopAtLevel=1").endsWith(line);
+        }
+        assertThat(javaArguments(home, "--profile topic bench put t")).contains("MaxInlineLevel");
+    }
+
+    private static String javaArguments(Path javaHome, String line) throws IOException {
+        var command = new ArrayList<>(List.of(line.split(" ")));
+        command.add(0, WalrusJar.path().resolveSibling("walrus").toString());
+        var builder = new ProcessBuilder(command);
+        builder.environment().put("JAVA_HOME", javaHome.toString());
+        // No directory can be created here, so no archive is written in the background.
+        builder.environment().put("XDG_CACHE_HOME", "/dev/null");
+        return WalrusJar.await(builder.start(), new byte[0]).out().strip();
+    }
+
+    @Test
     @Tag("slow")
     void leftoversOfAnInterruptedArchiveAreRemoved() throws IOException {
         walrus("--version");
