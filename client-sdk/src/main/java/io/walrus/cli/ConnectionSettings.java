@@ -14,10 +14,10 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.text.HostPort;
 import io.walrus.text.PathText;
 import io.walrus.text.TextFile;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -180,6 +180,24 @@ final class ConnectionSettings {
         return values.equals(other.values);
     }
 
+    /** Whether these settings name every server that the others may have connected to. */
+    boolean namesServersOf(ConnectionSettings others) {
+        return servers().containsAll(others.servers());
+    }
+
+    private List<HostPort> servers() {
+        return addresses().stream()
+                .map(HostPort::parse)
+                .map(ConnectionSettings::canonical)
+                .toList();
+    }
+
+    private static HostPort canonical(HostPort address) {
+        return new HostPort(
+                address.host().equals("localhost") ? "127.0.0.1" : address.host(),
+                address.port() == 0 ? WalrusClientOptions.DEFAULT_PORT : address.port());
+    }
+
     boolean usesTls() {
         return has(TLS) || has(TLS_CA) || has(TLS_CERT) || has(TLS_KEY);
     }
@@ -206,17 +224,16 @@ final class ConnectionSettings {
         if (!has(TOKEN_FILE)) {
             return get(TOKEN);
         }
-        String file = source(TOKEN_FILE) + " " + text(TOKEN_FILE);
         String token;
         try {
             token = TextFile.read(Path.of(text(TOKEN_FILE))).strip();
-        } catch (NoSuchFileException missing) {
-            throw misused(file + ": no such file");
-        } catch (IOException unreadable) {
-            throw misused(file + " cannot be read: " + unreadable.getMessage());
+        } catch (IOException failure) {
+            throw unreadable(TOKEN_FILE, failure);
         }
         if (token.isEmpty()) {
-            throw misused(file + " is empty; it must contain a token");
+            throw misused(
+                    "%s %s is empty; it must contain a token"
+                            .formatted(source(TOKEN_FILE), text(TOKEN_FILE)));
         }
         return Optional.of(token);
     }
@@ -245,9 +262,13 @@ final class ConnectionSettings {
     private Buffer pem(ConnectionSetting setting) {
         try {
             return Buffer.buffer(TextFile.readBytes(Path.of(text(setting))));
-        } catch (IOException unreadable) {
-            throw misused(source(setting) + ": cannot read " + text(setting));
+        } catch (IOException failure) {
+            throw unreadable(setting, failure);
         }
+    }
+
+    private CliFailure unreadable(ConnectionSetting setting, IOException failure) {
+        return misused(source(setting) + ": " + TextFile.explain(Path.of(text(setting)), failure));
     }
 
     private static CliFailure misused(String message) {

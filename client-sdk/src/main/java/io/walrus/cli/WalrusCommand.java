@@ -79,11 +79,16 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
             connection = new ServerConnection(options.clientOptions(settings, server));
             openedFlags = options.given().over(flags());
             opened = settings;
-        } else if (!settings.hasSameValues(opened)) {
+        } else if (!settings.namesServersOf(opened)) {
             throw new CommandLine.ParameterException(
                     command,
-                    "the prompt stays connected to %s; to use other connection options, run the command outside the prompt"
+                    "the prompt stays connected to %s; to use another address, run the command outside the prompt"
                             .formatted(String.join(",", opened.addresses())));
+        } else if (!settings.withFlag(ConnectionSetting.ADDR, null)
+                .over(opened)
+                .hasSameValues(opened)) {
+            note(
+                    "warning: the prompt keeps its connection, so this command's profile, token and TLS options are ignored");
         }
         return connection;
     }

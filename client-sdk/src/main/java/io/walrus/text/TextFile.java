@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * Reads small text files such as settings, tokens and certificates. A file may start with a
@@ -40,6 +41,23 @@ public final class TextFile {
         return encoding.isOther()
                 ? decoded(file, bytes, encoding).getBytes(StandardCharsets.UTF_8)
                 : Arrays.copyOfRange(bytes, encoding.markBytes(), bytes.length);
+    }
+
+    /** Returns why a file cannot be read, such as "no such file", without opening it. */
+    public static Optional<String> whyUnreadable(Path file) {
+        if (Files.notExists(file)) {
+            return Optional.of("no such file");
+        }
+        if (Files.isDirectory(file)) {
+            return Optional.of("it is a directory");
+        }
+        return Files.isReadable(file) ? Optional.empty() : Optional.of("permission denied");
+    }
+
+    /** Returns the message for a file that could not be read: {@code cannot read FILE: REASON}. */
+    public static String explain(Path file, IOException failure) {
+        return "cannot read %s: %s"
+                .formatted(file, whyUnreadable(file).orElse(failure.getMessage()));
     }
 
     private static String decoded(Path file, byte[] bytes, TextEncoding encoding)

@@ -161,6 +161,19 @@ class ReplTest {
     }
 
     @Test
+    void commandThatNamesThePromptsServerInAnotherWayRuns() throws IOException {
+        Path token = Files.writeString(directory.resolve("token"), "secret");
+
+        CliRun renamed = piped("register t --addr localhost:" + server.port() + ",127.0.0.1:1\n");
+        CliRun withToken = piped("register t --token-file " + token + "\n");
+
+        assertThat(renamed.exitCode()).as(renamed.err()).isZero();
+        assertThat(renamed.err()).doesNotContain("warning");
+        assertThat(withToken.exitCode()).as(withToken.err()).isZero();
+        assertThat(withToken.err()).contains("token and TLS options are ignored");
+    }
+
+    @Test
     void commandForAnotherServerIsNotSentToTheServerOfThePrompt() {
         CliRun run = piped("register t --addr 127.0.0.1:1\n");
 

@@ -1,6 +1,7 @@
 package io.walrus.node;
 
 import io.vertx.core.Vertx;
+import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,18 +114,10 @@ final class WatchedFiles<T> {
     }
 
     private static Optional<String> whyUnreadable(Path file) throws IOException {
-        if (Files.notExists(file)) {
-            return Optional.of("no such file");
-        }
-        if (Files.isDirectory(file)) {
-            return Optional.of("it is a directory");
-        }
-        if (!Files.isReadable(file)) {
-            return Optional.of("permission denied");
-        }
-        return Files.size(file) > FILE_BYTES_MAX
+        Optional<String> why = TextFile.whyUnreadable(file);
+        return why.isEmpty() && Files.size(file) > FILE_BYTES_MAX
                 ? Optional.of("it is larger than " + (FILE_BYTES_MAX >> 20) + " MiB")
-                : Optional.empty();
+                : why;
     }
 
     private boolean isDue() {

@@ -183,14 +183,9 @@ final class NodeSettings {
     }
 
     private static String readConfig(String source, Path config) throws IOException {
-        if (!Files.isReadable(config) || Files.isDirectory(config)) {
-            String reason = Files.isDirectory(config) ? "it is a directory" : "permission denied";
-            throw new IOException(
-                    "%s: cannot read %s: %s"
-                            .formatted(
-                                    source,
-                                    config,
-                                    Files.notExists(config) ? "no such file" : reason));
+        Optional<String> why = TextFile.whyUnreadable(config);
+        if (why.isPresent()) {
+            throw new IOException("%s: cannot read %s: %s".formatted(source, config, why.get()));
         }
         return TextFile.read(config);
     }

@@ -5,8 +5,7 @@ import io.walrus.node.access.ScramUser;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -142,14 +141,14 @@ final class TokenCommand implements Callable<Integer> {
         try {
             lines = TextFile.read(file).lines().filter(line -> !line.isEmpty()).toList();
         } catch (IOException unreadable) {
-            String why =
-                    unreadable instanceof NoSuchFileException
-                            ? "no such file"
-                            : unreadable instanceof AccessDeniedException
-                                    ? "permission denied"
-                                    : unreadable.getMessage();
+            // The secret itself may have been typed instead of a file's name.
             throw new IllegalArgumentException(
-                    "%s: cannot read %s: %s".formatted(flag, file, why), unreadable);
+                    flag
+                            + ": "
+                            + (Files.notExists(file)
+                                    ? "no such file; expected the name of a file that contains the secret"
+                                    : TextFile.explain(file, unreadable)),
+                    unreadable);
         }
         require(
                 lines.size() == 1,

@@ -66,6 +66,13 @@ final class TokenCommandTest {
         assertRefused("at least one right", "a", "--password-file", file("secret"));
     }
 
+    @Test
+    void secretThatIsTypedInsteadOfAFileIsNotRepeated() {
+        assertThat(run("a", "--read", "*", "--password-file", "hunter2").err())
+                .contains("no such file")
+                .doesNotContain("hunter2");
+    }
+
     private static void assertRefused(String reason, String... arguments) {
         Output refused = run(arguments);
 
