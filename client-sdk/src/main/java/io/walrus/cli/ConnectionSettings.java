@@ -224,16 +224,16 @@ final class ConnectionSettings {
         if (!has(TOKEN_FILE)) {
             return get(TOKEN);
         }
+        Path file = Path.of(text(TOKEN_FILE));
+        String named = source(TOKEN_FILE) + " " + file;
         String token;
         try {
-            token = TextFile.read(Path.of(text(TOKEN_FILE))).strip();
+            token = TextFile.read(file).strip();
         } catch (IOException failure) {
-            throw unreadable(TOKEN_FILE, failure);
+            throw misused(named + ": " + TextFile.reasonOf(file, failure));
         }
         if (token.isEmpty()) {
-            throw misused(
-                    "%s %s is empty; it must contain a token"
-                            .formatted(source(TOKEN_FILE), text(TOKEN_FILE)));
+            throw misused(named + " is empty; it must contain a token");
         }
         return Optional.of(token);
     }
@@ -260,15 +260,14 @@ final class ConnectionSettings {
     }
 
     private Buffer pem(ConnectionSetting setting) {
+        Path file = Path.of(text(setting));
         try {
-            return Buffer.buffer(TextFile.readBytes(Path.of(text(setting))));
+            return Buffer.buffer(TextFile.readBytes(file));
         } catch (IOException failure) {
-            throw unreadable(setting, failure);
+            throw misused(
+                    "%s: cannot read %s: %s"
+                            .formatted(source(setting), file, TextFile.reasonOf(file, failure)));
         }
-    }
-
-    private CliFailure unreadable(ConnectionSetting setting, IOException failure) {
-        return misused(source(setting) + ": " + TextFile.explain(Path.of(text(setting)), failure));
     }
 
     private static CliFailure misused(String message) {

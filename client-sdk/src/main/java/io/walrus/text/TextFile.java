@@ -54,10 +54,9 @@ public final class TextFile {
         return Files.isReadable(file) ? Optional.empty() : Optional.of("permission denied");
     }
 
-    /** Returns the message for a file that could not be read: {@code cannot read FILE: REASON}. */
-    public static String explain(Path file, IOException failure) {
-        return "cannot read %s: %s"
-                .formatted(file, whyUnreadable(file).orElse(failure.getMessage()));
+    /** Returns why reading a file has failed. */
+    public static String reasonOf(Path file, IOException failure) {
+        return whyUnreadable(file).orElse(String.valueOf(failure.getMessage()));
     }
 
     private static String decoded(Path file, byte[] bytes, TextEncoding encoding)

@@ -78,9 +78,8 @@ class FailureWordingTest extends CliAtServer {
     }
 
     private static String reworded(String error) {
-        return CliFailure.of(
-                        WalrusClientException.notSent(
-                                WalrusClientException.Kind.TIMED_OUT, error, null))
-                .getMessage();
+        var failure =
+                WalrusClientException.notSent(WalrusClientException.Kind.TIMED_OUT, error, null);
+        return String.valueOf(CliFailure.of(failure).getMessage());
     }
 }

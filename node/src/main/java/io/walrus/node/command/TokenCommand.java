@@ -142,12 +142,12 @@ final class TokenCommand implements Callable<Integer> {
             lines = TextFile.read(file).lines().filter(line -> !line.isEmpty()).toList();
         } catch (IOException unreadable) {
             // The secret itself may have been typed instead of a file's name.
+            require(
+                    !Files.notExists(file),
+                    flag + ": no such file; expected the name of a file that contains the secret");
             throw new IllegalArgumentException(
-                    flag
-                            + ": "
-                            + (Files.notExists(file)
-                                    ? "no such file; expected the name of a file that contains the secret"
-                                    : TextFile.explain(file, unreadable)),
+                    "%s: cannot read %s: %s"
+                            .formatted(flag, file, TextFile.reasonOf(file, unreadable)),
                     unreadable);
         }
         require(
