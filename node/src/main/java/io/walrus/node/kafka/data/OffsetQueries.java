@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers ListOffsets and OffsetForLeaderEpoch, one partition after the other. Any node answers,
@@ -88,32 +90,28 @@ final class OffsetQueries {
                 topicResponse.partitions().add(result);
                 all =
                         all.thenCompose(before -> list(query, topic.name(), wanted, isCurrent))
-                                .thenAccept(
-                                        found ->
-                                                found.ifPresent(
-                                                        record ->
-                                                                result.setOffset(
-                                                                                record
-                                                                                        .topicOffset())
-                                                                        .setTimestamp(
-                                                                                record
-                                                                                        .timestampMillis())
-                                                                        .setLeaderEpoch(
-                                                                                request.version()
-                                                                                                < VERSION_WITH_EPOCH
-                                                                                        ? -1
-                                                                                        : record
-                                                                                                .leaderEpoch())))
-                                .handle(
-                                        (done, failure) ->
-                                                failure == null
-                                                        ? result
-                                                        : result.setErrorCode(
-                                                                Partitions.readError(failure)
-                                                                        .code()));
+                                .thenAccept(found -> report(found, request.version(), result))
+                                .exceptionally(failure -> fail(result::setErrorCode, failure));
             }
         }
         return all.thenApply(done -> response);
+    }
+
+    private static void report(
+            Optional<TimestampSearch.Found> found,
+            int version,
+            ListOffsetsPartitionResponse result) {
+        if (found.isPresent()) {
+            TimestampSearch.Found record = found.get();
+            result.setOffset(record.topicOffset())
+                    .setTimestamp(record.timestampMillis())
+                    .setLeaderEpoch(version < VERSION_WITH_EPOCH ? -1 : record.leaderEpoch());
+        }
+    }
+
+    private static @Nullable Void fail(Consumer<Short> errorCode, Throwable failure) {
+        errorCode.accept(Partitions.readError(failure).code());
+        return null;
     }
 
     private CompletionStage<Optional<TimestampSearch.Found>> list(
@@ -187,21 +185,15 @@ final class OffsetQueries {
                 topicResponse.partitions().add(result);
                 all =
                         all.thenCompose(before -> endOfEpoch(query, topic.topic(), wanted))
-                                .handle(
-                                        (end, failure) ->
-                                                failure == null
-                                                        ? result.setEndOffset(end)
-                                                                .setLeaderEpoch(
-                                                                        end < 0
-                                                                                ? -1
-                                                                                : wanted
-                                                                                        .leaderEpoch())
-                                                        : result.setErrorCode(
-                                                                Partitions.readError(failure)
-                                                                        .code()));
+                                .thenAccept(end -> reportEnd(end, wanted.leaderEpoch(), result))
+                                .exceptionally(failure -> fail(result::setErrorCode, failure));
             }
         }
         return all.thenApply(done -> response);
+    }
+
+    private static void reportEnd(long end, int epoch, EpochEndOffset result) {
+        result.setEndOffset(end).setLeaderEpoch(end < 0 ? -1 : epoch);
     }
 
     /** An epoch that the partition has not reached has no end, but only its leader can say so. */
