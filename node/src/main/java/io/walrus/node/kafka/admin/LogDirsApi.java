@@ -6,9 +6,11 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.task.DiskUsage;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -45,13 +47,16 @@ final class LogDirsApi {
                         ? KafkaTopics.all(view).stream()
                                 .flatMap(topic -> view.partitionsOf(topic.name()).stream())
                         : topics.stream().flatMap(topic -> partitionsOf(view, topic));
-        return partitions.filter(one -> request.rights().mayDescribe(one.topicName())).toList();
+        Set<Long> seen = new HashSet<>();
+        return partitions
+                .filter(one -> seen.add(one.id()))
+                .filter(one -> request.rights().mayDescribe(one.topicName()))
+                .toList();
     }
 
     private static Stream<TopicMetadata> partitionsOf(
             ClusterMetadata view, DescribableLogDirTopic topic) {
         return topic.partitions().stream()
-                .distinct()
                 .flatMap(index -> KafkaTopics.partition(view, topic.topic(), index).stream());
     }
 

@@ -32,6 +32,9 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -144,6 +147,23 @@ class ToolApisTest {
         assertThat(named.values())
                 .singleElement()
                 .satisfies(one -> assertThat(Path.of(one.getCurrentReplicaLogDir())).isDirectory());
+    }
+
+    @Test
+    void partitionThatIsNamedTwiceIsMeasuredOnce() throws Exception {
+        create("twice", Map.of(0, List.of(1))).get();
+        CLUSTER.producer().send(new ProducerRecord<>("twice", "x".repeat(10_000))).get();
+        var request = new DescribeLogDirsRequestData();
+        request.topics()
+                .add(new DescribableLogDirTopic().setTopic("twice").setPartitions(List.of(0)));
+        request.topics()
+                .add(new DescribableLogDirTopic().setTopic("twice").setPartitions(List.of(0, 1)));
+
+        var reply = CLUSTER.connect(1).call(request, 4, DescribeLogDirsResponseData.class);
+
+        assertThat(reply.results().get(0).topics().get(0).partitions())
+                .singleElement()
+                .satisfies(one -> assertThat(one.partitionSize()).isBetween(10_000L, 11_000L));
     }
 
     @Test
