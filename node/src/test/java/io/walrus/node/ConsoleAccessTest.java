@@ -72,6 +72,7 @@ final class ConsoleAccessTest {
                             "cursors",
                             "groups",
                             "kafka-groups",
+                            "group?topic=orders&group=g",
                             "kafka-group?group=both")) {
                 String path = "/api/v1/cluster/" + list;
                 await().untilAsserted(
@@ -97,6 +98,7 @@ final class ConsoleAccessTest {
                             .split(" ", -1)) {
                 assertThat(get(node, "/api/v1/" + path, SHOP).statusCode()).as(path).isEqualTo(401);
             }
+            assertThat(get(node, "/api/v1/cluster/overview", SHOP).body()).doesNotContain("segmentsLed", "Index", "topicCount");
             assertThat(get(node, "/metrics", SHOP).statusCode()).isEqualTo(401);
             assertThat(new JsonObject(get(node, "/api/v1/session", SHOP).body()).getMap())
                     .isEqualTo(Map.of("name", "shop", "seesAll", false));
@@ -165,7 +167,7 @@ final class ConsoleAccessTest {
             for (String topic : List.of("orders", "salaries")) {
                 client.ask("REGISTER " + topic);
                 client.ask("PUT " + topic + " two eggs");
-                client.ask("GROUPSET " + topic + " g 1 0 5 dead");
+                client.ask("GROUPSET " + topic + " g 1 0 5 salaries-failed");
             }
         }
         return node;

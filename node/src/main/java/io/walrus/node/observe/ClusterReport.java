@@ -25,6 +25,18 @@ final class ClusterReport {
         return cluster;
     }
 
+    /** Returns only which members are up, without the counts that all topics contribute to. */
+    static ObjectNode members(NodeStatus status) {
+        ObjectNode cluster = JsonNodeFactory.instance.objectNode();
+        cluster.putObject("raft").put("leader", status.raft().leader());
+        ArrayNode nodes = cluster.putArray("nodes");
+        ClusterMetadata view = status.view();
+        for (int id : view.nodes().keySet()) {
+            nodes.addObject().put("id", id).put("live", status.liveNodes().contains(id)).put("draining", view.isDraining(id));
+        }
+        return cluster;
+    }
+
     private static ObjectNode raft(RaftStatus status) {
         ObjectNode raft = JsonNodeFactory.instance.objectNode();
         raft.put("role", status.role());

@@ -157,7 +157,7 @@ public final class GroupPages {
     }
 
     /** Adds nothing if no coordinator has answered, so that an unknown count is not shown as 0. */
-    private static ObjectNode sum(ObjectNode row, List<JsonObject> states) {
+    private ObjectNode sum(ObjectNode row, List<JsonObject> states) {
         if (states.isEmpty()) {
             return row;
         }
@@ -174,6 +174,10 @@ public final class GroupPages {
                                 .min()
                                 .ifPresent(millis -> row.put(name, millis)));
         JsonObject first = states.get(0);
+        String deadLetters = first.getString("dead_letter_topic");
+        if (query.seesAll() || (deadLetters != null && query.isVisible(deadLetters))) {
+            row.put("deadLetterTopic", deadLetters);
+        }
         return row.put(
                         "oldestMillis",
                         states.stream()
@@ -181,7 +185,6 @@ public final class GroupPages {
                                 .max()
                                 .orElse(0))
                 .put("maxDeliveries", first.getInteger("max_deliveries"))
-                .put("deadLetterTopic", first.getString("dead_letter_topic"))
                 .put("byKey", first.getBoolean("by_key", false));
     }
 }

@@ -271,7 +271,7 @@ public final class HttpReports {
                 .put("id", facts.nodeId())
                 .put("version", facts.version())
                 .put("startedMillis", facts.startedMillis());
-        report.set("cluster", ClusterReport.of(status));
+        report.set("cluster", ClusterReport.members(status));
         report.set(
                 "events",
                 JSON.valueToTree(

@@ -190,8 +190,8 @@ public final class KafkaGroupPages {
         int omitted = reply.getInteger("omitted", 0);
         if (omitted > 0) {
             query.problem(
-                    "Node %d coordinates %,d more Kafka groups than the console can list."
-                            .formatted(store.lastSegment().leaderNode(), omitted));
+                    "Node %d coordinates %smore Kafka groups than the console can list."
+                            .formatted(store.lastSegment().leaderNode(), query.seesAll() ? "%,d ".formatted(omitted) : ""));
         }
         JsonObject groups = reply.getJsonObject("groups");
         JsonObject states = reply.getJsonObject("states", new JsonObject());

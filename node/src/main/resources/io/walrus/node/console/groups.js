@@ -61,7 +61,8 @@ export function groupPage(topic, group) {
 
 function groupSummary(row) {
   // Every dead letter starts with a line of JSON that names its group.
-  const letters = row.deadLetters > 0 ? link(topicAddress(row.deadLetterTopic, {search: `"group":"${row.group}"`}), row.deadLetterTopic) : row.deadLetterTopic;
+  const letters = row.deadLetterTopic === undefined ? 'hidden from this token'
+    : row.deadLetters > 0 ? link(topicAddress(row.deadLetterTopic, {search: `"group":"${row.group}"`}), row.deadLetterTopic) : row.deadLetterTopic;
   const rules = row.maxDeliveries === undefined ? [] : [
     ['Workers', workers(row)],
     ['Last request for entries', ago(row.lastTakeMillis)],
