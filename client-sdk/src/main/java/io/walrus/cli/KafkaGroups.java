@@ -224,7 +224,7 @@ record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
             JsonObject json =
                     withNulls(new JsonObject(group.toMap()), "lag").put("protocol", "kafka");
             json.getJsonArray("offsets")
-                    .forEach(row -> withNulls((JsonObject) row, "committed", "end", "lag"));
+                    .forEach(row -> withNulls((JsonObject) row, "end", "lag"));
             all.add(json.mergeIn(states.getJsonObject(group.group(), new JsonObject())));
         }
         return all;

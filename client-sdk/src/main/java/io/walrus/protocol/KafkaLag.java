@@ -72,7 +72,8 @@ public record KafkaLag(String group, String topic, List<Position> positions) {
     private static Map<String, Object> toMap(Position position) {
         var row = new LinkedHashMap<String, Object>();
         row.put("partition", position.partition());
-        position.committed().ifPresent(committed -> row.put("committed", committed));
+        // Programs rely on a number here, and -1 is what Kafka reports.
+        row.put("committed", position.committed().orElse(-1));
         position.end().ifPresent(end -> row.put("end", end));
         position.lag().ifPresent(lag -> row.put("lag", lag));
         return row;

@@ -66,6 +66,8 @@ final class ReaderLagsTest {
         assertThat(reports().join())
                 .map(KafkaLag::lag)
                 .containsExactly(OptionalLong.of(200), OptionalLong.of(300));
+        assertThat(new JsonObject(reports().join().get(0).toMap()).encode())
+                .contains("{\"partition\":1,\"committed\":-1,\"end\":100,\"lag\":100}");
     }
 
     @Test
