@@ -223,8 +223,7 @@ record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
         for (KafkaLag group : groups) {
             JsonObject json =
                     withNulls(new JsonObject(group.toMap()), "lag").put("protocol", "kafka");
-            json.getJsonArray("offsets")
-                    .forEach(row -> withNulls((JsonObject) row, "end", "lag"));
+            json.getJsonArray("offsets").forEach(row -> withNulls((JsonObject) row, "end", "lag"));
             all.add(json.mergeIn(states.getJsonObject(group.group(), new JsonObject())));
         }
         return all;

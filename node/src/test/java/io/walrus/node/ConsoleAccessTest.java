@@ -98,7 +98,8 @@ final class ConsoleAccessTest {
                             .split(" ", -1)) {
                 assertThat(get(node, "/api/v1/" + path, SHOP).statusCode()).as(path).isEqualTo(401);
             }
-            assertThat(get(node, "/api/v1/cluster/overview", SHOP).body()).doesNotContain("segmentsLed", "Index", "topicCount");
+            assertThat(get(node, "/api/v1/cluster/overview", SHOP).body())
+                    .doesNotContain("segmentsLed", "Index", "topicCount");
             assertThat(get(node, "/metrics", SHOP).statusCode()).isEqualTo(401);
             assertThat(new JsonObject(get(node, "/api/v1/session", SHOP).body()).getMap())
                     .isEqualTo(Map.of("name", "shop", "seesAll", false));

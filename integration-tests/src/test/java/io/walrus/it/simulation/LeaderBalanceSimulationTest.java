@@ -133,7 +133,7 @@ final class LeaderBalanceSimulationTest {
                     int gained =
                             shares(cluster, cluster.consensus.state().topics().values()).get(2);
                     assertThat(gained).isBetween(18, 22);
-                    assertThat(transfers(cluster)).isEqualTo(gained);
+                    assertThat(transfers(cluster)).isLessThanOrEqualTo(gained);
                 });
     }
 

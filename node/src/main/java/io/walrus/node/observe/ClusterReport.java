@@ -32,7 +32,10 @@ final class ClusterReport {
         ArrayNode nodes = cluster.putArray("nodes");
         ClusterMetadata view = status.view();
         for (int id : view.nodes().keySet()) {
-            nodes.addObject().put("id", id).put("live", status.liveNodes().contains(id)).put("draining", view.isDraining(id));
+            nodes.addObject()
+                    .put("id", id)
+                    .put("live", status.liveNodes().contains(id))
+                    .put("draining", view.isDraining(id));
         }
         return cluster;
     }

@@ -191,7 +191,9 @@ public final class KafkaGroupPages {
         if (omitted > 0) {
             query.problem(
                     "Node %d coordinates %smore Kafka groups than the console can list."
-                            .formatted(store.lastSegment().leaderNode(), query.seesAll() ? "%,d ".formatted(omitted) : ""));
+                            .formatted(
+                                    store.lastSegment().leaderNode(),
+                                    query.seesAll() ? "%,d ".formatted(omitted) : ""));
         }
         JsonObject groups = reply.getJsonObject("groups");
         JsonObject states = reply.getJsonObject("states", new JsonObject());
