@@ -115,29 +115,6 @@ final class LeaderBalanceSimulationTest {
     }
 
     @Test
-    void returningNodeGetsOnlyOnePartitionOfEachSmallTopic() {
-        run(
-                3,
-                Setup.Rebalancing.REQUESTED,
-                0,
-                clients -> {
-                    Cluster cluster = clients.cluster;
-                    cluster.machine(3).kill();
-                    time.runFor(3_000);
-                    for (int i = 0; i < 30; i++) {
-                        create(cluster, "topic-" + i, 2, List.of());
-                    }
-                    cluster.machine(3).start();
-                    time.runFor(SETTLE_MILLIS);
-
-                    int gained =
-                            shares(cluster, cluster.consensus.state().topics().values()).get(2);
-                    assertThat(gained).isBetween(18, 22);
-                    assertThat(transfers(cluster)).isLessThanOrEqualTo(gained);
-                });
-    }
-
-    @Test
     void assignedPartitionsStayForFiveMinutes() {
         run(
                 3,

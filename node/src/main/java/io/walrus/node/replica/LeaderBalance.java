@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -126,8 +125,7 @@ final class LeaderBalance {
 
     /**
      * Chooses partitions for the {@link #successors}, without making a topic uneven. Idle ones go
-     * first, because no client notices their handover. Ties go by {@link #turnInTopic}, and then to
-     * those that have been here longest.
+     * first, because no client notices their handover, and then those that have been here longest.
      *
      * <p>Busy partitions are only passing through, so they are neither moved nor counted as a
      * surplus. Otherwise, a node would send each of them back as soon as it arrives.
@@ -152,9 +150,7 @@ final class LeaderBalance {
         // A writer may open at any moment, so each partition is asked only once.
         Map<Boolean, List<TopicMetadata>> byUse =
                 resting.stream()
-                        .sorted(
-                                Comparator.comparingInt(LeaderBalance::turnInTopic)
-                                        .thenComparingLong(LeaderBalance::arrivalMillis))
+                        .sorted(Comparator.comparingLong(LeaderBalance::arrivalMillis))
                         .collect(Collectors.partitioningBy(this::isWritten));
         List<TopicMetadata> ordered = new ArrayList<>(byUse.get(false));
         ordered.addAll(byUse.get(true));
@@ -189,17 +185,6 @@ final class LeaderBalance {
 
     private boolean isWritten(TopicMetadata topic) {
         return hasWriter.test(openOf(topic));
-    }
-
-    /**
-     * Ranks the partitions of a topic from 0, in the same way on every node. Without it, several
-     * nodes would pass the same topic to one successor, which would have to give partitions back.
-     */
-    private static int turnInTopic(TopicMetadata partition) {
-        int first =
-                new SplittableRandom(partition.topicName().hashCode())
-                        .nextInt(partition.partitions());
-        return Math.floorMod(partition.partition() - first, partition.partitions());
     }
 
     /** Returns the time of the last append to the previous segment, or 0 if it is unknown. */
