@@ -25,6 +25,13 @@ import java.util.stream.Collectors;
  */
 public record Verdict(int node, List<HealthReason> reasons, List<Integer> partlyChecked) {
 
+    /** These reasons say which data is out of reach, and therefore why requests fail. */
+    private static final Set<HealthCode> UNREACHABLE =
+            Set.of(
+                    HealthCode.NO_OFFSETS,
+                    HealthCode.SEGMENTS_UNAVAILABLE,
+                    HealthCode.GROUP_NOT_LOADED);
+
     /** The verdict in one word. The metric {@code walrus_health} reports its number. */
     public enum Status {
         HEALTHY(0),
@@ -86,6 +93,10 @@ public record Verdict(int node, List<HealthReason> reasons, List<Integer> partly
             if (view.restore().isPresent()) {
                 reasons.add(HealthReason.of(HealthCode.RESTORE_UNFINISHED, 0));
             }
+        }
+        if (reasons.stream().anyMatch(reason -> UNREACHABLE.contains(reason.code()))) {
+            // It names the node that received the requests, which is not the one at fault.
+            reasons.removeIf(reason -> reason.code() == HealthCode.REQUESTS_FAILING);
         }
         reasons.sort(Comparator.comparing(HealthReason::code).thenComparingInt(HealthReason::node));
         return new Verdict(

@@ -68,14 +68,10 @@ export function startStatus(viewer) {
   healthPoller.restart();
 }
 
-/** These reasons say which data is out of reach, and so why requests fail. */
-const UNREACHABLE = ['no_offsets', 'segments_unavailable', 'group_not_loaded'];
-
-/** The node at fault comes first. Failing requests would point at a live node, so they are left out if an outage explains them. */
+/** The node at fault comes first. */
 function causesFirst(all) {
   const faults = all.filter(reason => reason.code in NODE_FAULTS);
-  const isExplained = faults.length > 0 && all.some(reason => UNREACHABLE.includes(reason.code));
-  return [...faults, ...all.filter(reason => !faults.includes(reason) && !(isExplained && reason.code === 'requests_failing'))];
+  return [...faults, ...all.filter(reason => !faults.includes(reason))];
 }
 
 /** A screen reader announces each change, so an unchanged verdict is left alone. */

@@ -121,6 +121,19 @@ final class VerdictTest {
     }
 
     @Test
+    void liveNodeIsNotBlamedForDataThatIsOutOfReach() {
+        Verdict verdict =
+                verdictOf(
+                        node(1, HealthReason.of(HealthCode.REQUESTS_FAILING, 1)),
+                        node(2, HealthReason.of(HealthCode.GROUP_NOT_LOADED, 2)));
+
+        assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+        assertThat(verdict.reasons())
+                .extracting(HealthReason::code)
+                .containsExactly(HealthCode.GROUP_NOT_LOADED);
+    }
+
+    @Test
     void metricsShowTheVerdictAndItsReasons() {
         var status = new FakeNodeStatus();
         var metrics = new NodeMetrics(status, new EventLog(() -> 0));
