@@ -156,7 +156,10 @@ final class MovedMembersTest {
         try {
             String said = new String(copy.getInputStream().readAllBytes());
             assertThat(copy.waitFor(1, TimeUnit.MINUTES)).isTrue();
-            assertThat(said).contains("is a copy of that node", " at " + address);
+            // The second wording applies if the original has stored an entry since the copy.
+            assertThat(said)
+                    .containsAnyOf("is a copy of that node", "is an old copy")
+                    .contains(" at " + address);
         } finally {
             copy.destroyForcibly();
         }
