@@ -20,8 +20,7 @@ class MetricNamesTest {
 
     @Test
     void thePageOfMetricsShowsEveryMetricAsDeclared() throws IOException {
-        Path page =
-                Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "monitoring.md");
+        Path page = Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "metrics.md");
         assertThat(Files.readString(page)).contains(MetricName.table());
     }
 

@@ -29,9 +29,7 @@ final class VerdictTest {
     void docsListEveryCodeWithItsVerdictAndExitCode() throws IOException {
         String page =
                 Files.readString(
-                        Path.of(
-                                System.getProperty("walrus.root", ".."),
-                                "node/docs/monitoring.md"));
+                        Path.of(System.getProperty("walrus.root", ".."), "node/docs/metrics.md"));
         for (HealthCode code : HealthCode.values()) {
             assertThat(page)
                     .contains(

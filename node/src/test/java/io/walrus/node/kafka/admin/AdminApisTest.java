@@ -348,7 +348,8 @@ class AdminApisTest {
 
     @Test
     void manualListsTheApisThatAreServed() throws Exception {
-        Path page = Path.of(System.getProperty("walrus.root", ".."), "node/docs/kafka.md");
+        Path page =
+                Path.of(System.getProperty("walrus.root", ".."), "node/docs/kafka-reference.md");
         var offered =
                 CLUSTER.connect(1)
                         .call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
