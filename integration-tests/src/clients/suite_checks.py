@@ -4,6 +4,7 @@ import collections
 import configparser
 import contextlib
 import enum
+import functools
 import os
 import re
 import shutil
@@ -89,7 +90,7 @@ def judge(status: Status | None, listed: ExpectedFailure | None, output: str) ->
     return Verdict.EXPECTED, f"fails: {listed.reason}"
 
 
-def run_test(name: str, suite: Suite, test: str, expected: Sequence[ExpectedFailure], logs: Path) -> Verdict:
+def run_test(name: str, suite: Suite, expected: Sequence[ExpectedFailure], logs: Path, test: str) -> Verdict:
     start = time.monotonic()
     log = logs / f"{test.replace('/', '-')}.log"
     statuses = suite.run(test, log)
@@ -121,7 +122,9 @@ def run_suite(name: str, suite: Suite, tests: Sequence[str], expected: Sequence[
         pool = ThreadPoolExecutor(suite.concurrent_tests)
         servers.callback(suite.abort)
         servers.callback(pool.shutdown, wait=False, cancel_futures=True)
-        return list(pool.map(lambda test: run_test(name, suite, test, expected, BUILD / "logs" / label), tests))
+        verdict_on = functools.partial(run_test, name, suite, expected, BUILD / "logs" / label)
+        verdicts = list(pool.map(verdict_on, [test for test in tests if test not in suite.exclusive_tests]))
+        return verdicts + [verdict_on(test) for test in tests if test in suite.exclusive_tests]
 
 
 def run_suites(names: Sequence[str], wanted: Sequence[str], product: Product) -> bool:

@@ -38,6 +38,8 @@ class Suite(abc.ABC):
 
     layout: Layout
     concurrent_tests = 1
+    # These tests run one by one, after the others.
+    exclusive_tests: Sequence[str] = ()
     timeout_seconds = 300
 
     def __init__(self) -> None:
@@ -200,6 +202,8 @@ class Librdkafka(Suite):
     """The tests that use a broker. A test is named by its number, and a subtest by its function."""
 
     concurrent_tests = 5
+    # These saturate the brokers, measure time, or subscribe to the topics of other tests.
+    exclusive_tests = ("0005", "0011", "0033", "0038", "0045", "0127")
     share_groups = False
     # A failed subtest ends its test, so the subtests of these run one by one.
     SPLIT = ("0081", "0113", "0137")
