@@ -297,7 +297,8 @@ class BackupClusterTest {
             SETTINGS.forEach(key -> seen.put(topic + " " + key, state.getValue(key)));
         }
         JsonObject group = group(cluster);
-        group.remove("oldest_millis");
+        // These count from the present, and a restored group has not seen its workers yet.
+        List.of("oldest_millis", "last_take_millis", "last_ack_millis").forEach(group::remove);
         seen.put("group", group);
         return seen;
     }
