@@ -247,7 +247,7 @@ public record WalOptions(
         return with(draft -> draft.entryBytesMax = value);
     }
 
-    /** Returns a copy with the given maximum length of topic and cursor names, from 1 to 200. */
+    /** Returns a copy with the given maximum length of topic and cursor names, from 1 to 300. */
     public WalOptions topicNameLengthMax(int value) {
         return with(draft -> draft.topicNameLengthMax = value);
     }
