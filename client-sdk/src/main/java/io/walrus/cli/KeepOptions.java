@@ -34,8 +34,9 @@ final class KeepOptions {
     @Option(
             names = "--keep-unread",
             description =
-                    "Keep entries that a cursor has not read yet, regardless of the limits. If no"
-                            + " limit is set, remove the entries that all cursors have passed.")
+                    "Keep entries that a cursor has not read or a group has not finished, regardless"
+                            + " of the limits. Kafka consumer groups count too. If no limit is set,"
+                            + " remove the entries that all cursors and groups have passed.")
     private boolean unread;
 
     @Option(
