@@ -202,6 +202,7 @@ class Librdkafka(Suite):
     """The tests that use a broker. A test is named by its number, and a subtest by its function."""
 
     concurrent_tests = 5
+    timeout_seconds = 600
     # These saturate the brokers, measure time, or subscribe to the topics of other tests.
     exclusive_tests = ("0005", "0011", "0033", "0038", "0045", "0127")
     share_groups = False
@@ -250,15 +251,21 @@ class Librdkafka(Suite):
         succeeded = self.execute(["./test-runner", "-p1", "-L", "-s", self.scenario], self.directory,
                                  self.environment | selection, log)
         output = re.sub(r"\x1b\[\d*m", "", log.read_text(errors="replace"))
-        # The exit code ignores tests that librdkafka marks as known issues, so the summary counts too.
-        rows = dict(re.findall(r"^\| (\w+) +\| +([A-Z]+) \|", output, re.MULTILINE))
-        states = {rows.get(name) for name in self.names if name.startswith(number)}
+        # The exit code ignores tests that librdkafka marks as known issues, and one number may cover several tests.
+        ended = dict(re.findall(r"= Test (\w+) (PASSED|SKIPPED) =", output))
+        ended |= re.findall(r"^\| (\w+) +\| +(SKIPPED) \|", output, re.MULTILINE)
+        complaints = re.findall(r'### Test "(\w+)', output)
+        results = {name: Status.FAILED if name in complaints else Status[ended.get(name, "FAILED")]
+                   for name in self.names if name.startswith(number)}
+        states = set(results.values())
+        if Status.FAILED in states and len(results) > 1:
+            return {name.replace("_", "/", 1): status for name, status in results.items()}
         started = re.findall(r"\] \[ (\w+):\d+", output)
         skipped = re.findall(r"\] \[ (\w+):\d+.*: SKIP: ", output)
         passed = re.findall(r"\] \[ (\w+):\d+.*: PASS \(", output)
-        if not (succeeded and states <= {"PASSED", "SKIPPED"}):
+        if not succeeded or Status.FAILED in states:
             return {test: Status.FAILED}
-        if states == {"SKIPPED"} or (subtest and not passed and (skipped or not started)):
+        if states == {Status.SKIPPED} or (subtest and not passed and (skipped or not started)):
             return {test: Status.SKIPPED}
         return {test: Status.PASSED} | {f"{test}/{name}": Status.SKIPPED for name in skipped}
 
