@@ -102,7 +102,9 @@ public final class WalrusNode {
                             "a node can be started only once; create a new WalrusNode on the same"
                                     + " directory"));
         }
-        return wiring.start(this::stopAfter)
+        // Without a context, for the same reason as in stop().
+        return Future.<Void>succeededFuture()
+                .compose(begun -> wiring.start(this::stopAfter))
                 .map(this)
                 .recover(
                         failure ->

@@ -117,15 +117,16 @@ final class KafkaScramTest {
         Throwable wrong = failureOf(config(mechanism, "root", "guess"));
 
         assertThat(wrong).hasCauseInstanceOf(SaslAuthenticationException.class);
-        assertThat(failureOf(config(mechanism, "nobody", "guess"))).hasMessage(wrong.getMessage());
+        assertThat(failureOf(config(mechanism, "stranger", "guess")))
+                .hasMessage(wrong.getMessage());
     }
 
     @Test
     void unknownUserGetsTheSameChallengeOnEveryConnection() throws IOException {
-        String salt = saltAndIterationsOf("nobody");
+        String salt = saltAndIterationsOf("stranger");
 
         assertThat(salt)
-                .isEqualTo(saltAndIterationsOf("nobody"))
+                .isEqualTo(saltAndIterationsOf("stranger"))
                 .hasSameSizeAs(saltAndIterationsOf("root"))
                 .endsWith(",i=4096");
     }
@@ -190,11 +191,11 @@ final class KafkaScramTest {
         try (Admin root = Admin.create(config(SHA_256, "root", ROOT.token()))) {
             assertThat(root.describeUserScramCredentials().users().get())
                     .contains("root", "CN=a,O=b");
-            var two = root.describeUserScramCredentials(List.of("root", "nobody"));
+            var two = root.describeUserScramCredentials(List.of("root", "stranger"));
             assertThat(two.description("root").get().credentialInfos())
                     .extracting(ScramCredentialInfo::iterations)
                     .containsExactly(4096, 4096);
-            assertThatThrownBy(() -> two.description("nobody").get())
+            assertThatThrownBy(() -> two.description("stranger").get())
                     .hasCauseInstanceOf(ResourceNotFoundException.class);
         }
     }

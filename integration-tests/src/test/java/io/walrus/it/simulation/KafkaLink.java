@@ -90,7 +90,7 @@ final class KafkaLink {
         return server != null;
     }
 
-    /** Names the client's library, which decides how the node tells it of a new leader. */
+    /** Names the client's library, which decides how the node announces a new leader. */
     KafkaLink as(String softwareName) {
         library = softwareName;
         var request =

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param byKey whether an entry comes after those before it with the same key
  * @param lastTakeMillis how long ago a worker asked for entries; null if none has asked this
  *     coordinator
- * @param lastAckMillis likewise, how long ago a worker acknowledged entries
+ * @param lastAckMillis how long ago a worker acknowledged entries; null if none has
  */
 public record GroupReport(
         String topic,
