@@ -93,6 +93,9 @@ final class AppendQueue {
     /** The last append of which something was stored. */
     private long lastStored = -1;
 
+    /** Patient appends do not expire before this time, because the queue is moving. */
+    private long movingUntilNanos;
+
     private boolean closed;
 
     /**
@@ -103,6 +106,7 @@ final class AppendQueue {
         this.routing = routing;
         this.clockNanos = clockNanos;
         this.somethingWaits = somethingWaits;
+        this.movingUntilNanos = clockNanos.getAsLong();
     }
 
     /**
@@ -114,7 +118,11 @@ final class AppendQueue {
             if (closed) {
                 return false;
             }
-            var append = new PendingAppend(submitted++, request, deadlineNanos, listener);
+            // Only Kafka's batches need an offset. Their producers have many in flight, and one
+            // without idempotence would resend an expired batch behind its successors.
+            long patienceNanos = request.needsOffset() ? deadlineNanos - clockNanos.getAsLong() : 0;
+            var append =
+                    new PendingAppend(submitted++, request, deadlineNanos, patienceNanos, listener);
             if (waiting.isEmpty()) {
                 then = send(append);
             } else {
@@ -167,9 +175,12 @@ final class AppendQueue {
     void expire() {
         var late = new ArrayList<PendingAppend>();
         synchronized (this) {
-            while (!waiting.isEmpty() && isLate(waiting.firstEntry().getValue())) {
-                late.add(waiting.pollFirstEntry().getValue());
-            }
+            boolean isMoving = movingUntilNanos - clockNanos.getAsLong() > 0;
+            waiting.values().stream()
+                    .takeWhile(this::isLate)
+                    .filter(append -> !isMoving || append.patienceNanos() <= 0)
+                    .forEach(late::add);
+            late.forEach(append -> waiting.remove(append.number()));
         }
         late.forEach(append -> append.fail(NoLeaderFailure.of(append.request(), routing.route())));
     }
@@ -391,6 +402,9 @@ final class AppendQueue {
 
     private synchronized void noteStored(PendingAppend append) {
         lastStored = Math.max(lastStored, append.number());
+        if (append.patienceNanos() > 0) {
+            movingUntilNanos = clockNanos.getAsLong() + append.patienceNanos();
+        }
     }
 
     /**

@@ -7,9 +7,14 @@ import io.walrus.node.storage.AppendRequest;
  *
  * @param number its place in the order of the queue
  * @param deadlineNanos until when it may wait for a leader
+ * @param patienceNanos how long it may also wait after each append that is stored before it
  */
 record PendingAppend(
-        long number, AppendRequest request, long deadlineNanos, AppendListener listener) {
+        long number,
+        AppendRequest request,
+        long deadlineNanos,
+        long patienceNanos,
+        AppendListener listener) {
 
     int count() {
         return request.count();
@@ -18,7 +23,8 @@ record PendingAppend(
     PendingAppend without(int done) {
         return done == 0
                 ? this
-                : new PendingAppend(number, request.without(done), deadlineNanos, listener);
+                : new PendingAppend(
+                        number, request.without(done), deadlineNanos, patienceNanos, listener);
     }
 
     void fail(AppendResult.Failed failure) {

@@ -108,6 +108,25 @@ class AppendQueueTest {
     }
 
     @Test
+    void kafkaBatchOutlastsItsDeadlineOnlyWhileEarlierOnesAreBeingStored() {
+        routing.route = new Route.Local(FIRST, 1);
+        submitFromKafka("a");
+        routing.route = new Route.Sealing(FIRST);
+        submitFromKafka("b");
+        submit("native");
+        routing.nanos = 8;
+        routing.answer("a", new AppendOutcome.Appended(FIRST.id(), 0, 1));
+
+        routing.nanos = 17;
+        queue.expire();
+        assertThat(told).containsExactly("a stored", "native NO_LEADER");
+
+        routing.nanos = 18;
+        queue.expire();
+        assertThat(told).endsWith("b NO_LEADER");
+    }
+
+    @Test
     void refusedAppendIsToldTheStateOfItsSegment() {
         AppendRequest second = forwarded("a", 2);
         assertThat(NoLeaderFailure.of(second, new Route.Local(FIRST, 1)).message())
@@ -230,6 +249,11 @@ class AppendQueueTest {
 
     private boolean submit(String payload) {
         return queue.submit(AppendRequest.of(bytes(payload)), 10, listener(payload));
+    }
+
+    private void submitFromKafka(String payload) {
+        var batch = AppendRequest.ofRecords(bytes(payload), ProducerSequence.NONE, TOPIC.id());
+        queue.submit(batch.needingOffset(), 10, listener(payload));
     }
 
     private void submitForwarded(String payload, int segment) {
