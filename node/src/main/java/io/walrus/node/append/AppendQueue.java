@@ -119,7 +119,7 @@ final class AppendQueue {
                 return false;
             }
             // Only Kafka's batches need an offset. Their producers have many in flight, and one
-            // without idempotence would resend an expired batch behind its successors.
+            // without idempotence would resend an expired batch after the later ones.
             long patienceNanos = request.needsOffset() ? deadlineNanos - clockNanos.getAsLong() : 0;
             var append =
                     new PendingAppend(submitted++, request, deadlineNanos, patienceNanos, listener);
