@@ -338,15 +338,12 @@ final class AppendQueue {
         } else if (outcome instanceof AppendOutcome.OutOfOrder gap) {
             outOfOrder(append, gap.why());
         } else if (outcome instanceof AppendOutcome.OldEpoch fenced) {
-            append.fail(new AppendResult.Failed(ErrorCode.OLD_EPOCH, fenced.why()));
-            retryRest(append.without(append.count()));
+            failInFlight(append, ErrorCode.OLD_EPOCH, fenced.why());
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
-            append.fail(new AppendResult.Failed(code, refused.why()));
-            retryRest(append.without(append.count()));
+            failInFlight(append, code, refused.why());
         } else if (outcome instanceof Unknown unknown) {
-            append.fail(new AppendResult.Failed(ErrorCode.UNKNOWN, unknown.why()));
-            retryRest(append.without(append.count()));
+            failInFlight(append, ErrorCode.UNKNOWN, unknown.why());
         }
     }
 
@@ -373,11 +370,16 @@ final class AppendQueue {
     private void outOfOrder(PendingAppend append, String why) {
         AppendRequest request = append.request();
         if (request.isForwarded() || request.segment() == 0 && !isAnyWaitingBefore(append)) {
-            append.fail(new AppendResult.Failed(ErrorCode.OUT_OF_ORDER, why));
-            retryRest(append.without(append.count()));
+            failInFlight(append, ErrorCode.OUT_OF_ORDER, why);
         } else {
             retryRest(append);
         }
+    }
+
+    /** Fails all entries of an append that was sent, and lets the queue continue. */
+    private void failInFlight(PendingAppend append, ErrorCode code, String why) {
+        append.fail(new AppendResult.Failed(code, why));
+        retryRest(append.without(append.count()));
     }
 
     private synchronized boolean isAnyWaitingBefore(PendingAppend append) {
