@@ -19,7 +19,7 @@ import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.ReaderLags;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
@@ -172,7 +172,7 @@ final class NodeConsole {
     }
 
     /** The node is a member and serves: what changes from now on are events. */
-    void serving(DataPlane plane, Scheduler scheduler) {
+    void serving(DataPlaneWiring plane, Scheduler scheduler) {
         status.serve(plane, scheduler);
         wiring.metadata().onChange(status::onChange);
         if (isWanted()) {
@@ -220,7 +220,7 @@ final class NodeConsole {
 
     private void route(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
         wiring.dataPlane()
-                .map(DataPlane::router)
+                .map(DataPlaneWiring::router)
                 .ifPresentOrElse(
                         router -> router.ask(command, false, isWanted, answer),
                         () -> answer.accept(NOT_SERVING));

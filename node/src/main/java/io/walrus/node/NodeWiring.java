@@ -22,7 +22,7 @@ import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.node.protocol.ProtocolVerticle;
 import io.walrus.node.replica.BalanceOptions;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
 import io.walrus.node.spi.KafkaFrontEnd;
@@ -78,7 +78,7 @@ final class NodeWiring {
     private volatile Future<RaftMetadata> starting = Future.succeededFuture();
     private volatile RaftMetadata metadata;
     private final Promise<Void> left = Promise.promise();
-    private volatile DataPlane plane;
+    private volatile DataPlaneWiring plane;
     private volatile RaftMembershipChanges membership;
     private volatile PeerLinks peers;
     private volatile SegmentStore store;
@@ -417,7 +417,7 @@ final class NodeWiring {
                                 tls::forPeers),
                         scheduler);
         plane =
-                new DataPlane(
+                new DataPlaneWiring(
                         metadata.holder(),
                         metadata,
                         store,
@@ -553,7 +553,7 @@ final class NodeWiring {
     }
 
     /** Known as soon as the node routes; before, and after its end, nobody is asked. */
-    Optional<DataPlane> dataPlane() {
+    Optional<DataPlaneWiring> dataPlane() {
         return Optional.ofNullable(services.future().succeeded() && !isStopping ? plane : null);
     }
 

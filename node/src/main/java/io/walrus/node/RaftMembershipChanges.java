@@ -13,7 +13,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.protocol.MembershipChanges;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.Losses;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -51,10 +51,10 @@ final class RaftMembershipChanges implements MembershipChanges {
     private final Vertx vertx;
     private final int nodeId;
     private final RaftMetadata metadata;
-    private final DataPlane plane;
+    private final DataPlaneWiring plane;
     private final Promise<Void> left = Promise.promise();
 
-    RaftMembershipChanges(Vertx vertx, int nodeId, RaftMetadata metadata, DataPlane plane) {
+    RaftMembershipChanges(Vertx vertx, int nodeId, RaftMetadata metadata, DataPlaneWiring plane) {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;

@@ -23,7 +23,7 @@ import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.Verdict;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -125,7 +125,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public List<SegmentCopy> copying() {
-        return wiring.dataPlane().map(DataPlane::copying).orElse(List.of());
+        return wiring.dataPlane().map(DataPlaneWiring::copying).orElse(List.of());
     }
 
     @Override
@@ -137,7 +137,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public List<StoredSegment> laggingSegments() {
-        return wiring.dataPlane().map(DataPlane::laggingSegments).orElse(List.of());
+        return wiring.dataPlane().map(DataPlaneWiring::laggingSegments).orElse(List.of());
     }
 
     @Override
@@ -151,7 +151,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     /** Starts to answer health checks; the node's parts must exist. */
-    void serve(DataPlane plane, Scheduler scheduler) {
+    void serve(DataPlaneWiring plane, Scheduler scheduler) {
         var parts =
                 new HealthCheck.Parts(
                         plane, wiring.store(), wiring.peers().orElseThrow(), memory());
@@ -202,7 +202,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public List<Stalls.Stall> stalls() {
-        return wiring.dataPlane().map(DataPlane::stalls).orElse(List.of());
+        return wiring.dataPlane().map(DataPlaneWiring::stalls).orElse(List.of());
     }
 
     @Override
@@ -212,7 +212,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public RebalanceReport rebalancing() {
-        return wiring.dataPlane().map(DataPlane::rebalancing).orElse(RebalanceReport.IDLE);
+        return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
     }
 
     @Override

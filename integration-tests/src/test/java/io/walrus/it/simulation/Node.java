@@ -5,7 +5,7 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.node.observe.HealthCheck;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.protocol.SessionlessRequests;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.Maintenance;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.storage.LeasedWrites;
@@ -61,7 +61,7 @@ final class Node {
     private boolean diskHangs;
     private long requests;
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
-    private @Nullable DataPlane plane;
+    private @Nullable DataPlaneWiring plane;
     private @Nullable NodeHealthCheck health;
 
     private record Unanswered(Command command, long sinceMillis) {}
@@ -175,7 +175,7 @@ final class Node {
                         1_000,
                         ReadRule.AT_MOST_ONCE);
         plane =
-                new DataPlane(
+                new DataPlaneWiring(
                         member.holder,
                         member,
                         store,
@@ -302,7 +302,7 @@ final class Node {
         return Objects.requireNonNull(health, "the node does not serve yet");
     }
 
-    DataPlane plane() {
+    DataPlaneWiring plane() {
         return Objects.requireNonNull(plane, "the node does not serve yet");
     }
 }

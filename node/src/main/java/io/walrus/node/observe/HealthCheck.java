@@ -6,7 +6,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
@@ -52,7 +52,8 @@ public final class HealthCheck {
     }
 
     /** The parts of a serving node. */
-    public record Parts(DataPlane plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
+    public record Parts(
+            DataPlaneWiring plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
 
     private static final long ANSWER_MILLIS_MAX = 3_000;
 

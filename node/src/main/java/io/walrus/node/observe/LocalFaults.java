@@ -1,7 +1,7 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteFault;
@@ -19,7 +19,7 @@ final class LocalFaults {
     private LocalFaults() {}
 
     static List<HealthReason> of(
-            int node, ClusterMetadata view, DataPlane plane, SegmentStore store) {
+            int node, ClusterMetadata view, DataPlaneWiring plane, SegmentStore store) {
         List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
         List<TopicFailure> loads =

@@ -9,7 +9,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.ConnectionCounts;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
@@ -30,7 +30,7 @@ public interface KafkaFrontEnd {
      */
     record Node(
             LeaseHolder self,
-            DataPlane plane,
+            DataPlaneWiring plane,
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,

@@ -34,7 +34,7 @@ final class OneRouter implements AutoCloseable {
                     new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
     final Router router;
-    final DataPlane plane;
+    final DataPlaneWiring plane;
     final Maintenance maintenance;
     private final OpenStore open;
 
@@ -43,7 +43,7 @@ final class OneRouter implements AutoCloseable {
         metadata.apply(new RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "store-1", 1), ""));
         open = OpenStore.in(dir, Runnable::run);
         plane =
-                new DataPlane(
+                new DataPlaneWiring(
                         new LeaseHolder(1, "store-1", 1),
                         metadata,
                         open.store(),

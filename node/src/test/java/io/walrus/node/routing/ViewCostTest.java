@@ -66,7 +66,7 @@ class ViewCostTest {
             var node = new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1);
             metadata.apply(new RegisterNode(node, ""));
         }
-        DataPlane plane = plane(vertx, open);
+        DataPlaneWiring plane = plane(vertx, open);
         Maintenance maintenance = plane.maintenance();
         maintenance.start();
         System.out.printf("%9s %16s %16s %16s%n", "topics", "one topic", "any topic", "tick");
@@ -84,8 +84,8 @@ class ViewCostTest {
         }
     }
 
-    private DataPlane plane(Vertx vertx, OpenStore open) {
-        return new DataPlane(
+    private DataPlaneWiring plane(Vertx vertx, OpenStore open) {
+        return new DataPlaneWiring(
                 new LeaseHolder(1, "s1", 1),
                 metadata,
                 open.store(),

@@ -3,7 +3,7 @@ package io.walrus.node.kafka.api;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
-import io.walrus.node.routing.DataPlane;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.Router;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.LogDirectory;
@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  */
 public record KafkaServices(
         LeaseHolder self,
-        DataPlane plane,
+        DataPlaneWiring plane,
         MetadataService metadata,
         Supplier<Set<Integer>> liveNodes,
         Scheduler scheduler,

@@ -51,7 +51,7 @@ import java.util.function.Supplier;
  * through {@link #router}, and time and metadata changes through {@link #maintenance}. The other
  * methods serve operators. Any thread may call; nothing blocks.
  */
-public final class DataPlane {
+public final class DataPlaneWiring {
 
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -71,7 +71,7 @@ public final class DataPlane {
     private final Maintenance maintenance;
 
     /** Creates a data plane that has no zone and does not rebalance. */
-    public DataPlane(
+    public DataPlaneWiring(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
@@ -101,7 +101,7 @@ public final class DataPlane {
      * @param liveNodes the nodes that may be given a segment
      * @param disk measures this node's disk; it may block
      */
-    public DataPlane(
+    public DataPlaneWiring(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
