@@ -4,6 +4,7 @@ import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.command.NodeCommands;
 import io.walrus.node.logging.LoggingBackend;
+import io.walrus.node.wiring.StartFailure;
 import java.util.Map;
 import java.util.OptionalInt;
 

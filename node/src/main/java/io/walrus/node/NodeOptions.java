@@ -22,15 +22,12 @@ import static io.walrus.node.options.NodeOption.TOPICS_MAX;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.netty.util.internal.PlatformDependent;
-import io.walrus.metadata.ReadRule;
-import io.walrus.node.console.ConsoleOptions;
+import io.walrus.node.options.Advertised;
+import io.walrus.node.options.OptionRules;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
-import io.walrus.node.protocol.ProtocolOptions;
-import io.walrus.node.task.NodeMemory;
-import io.walrus.wal.Backend;
-import io.walrus.wal.FsyncPolicy;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -194,7 +191,7 @@ public record NodeOptions(
         httpHost = OptionRules.hostOf("HTTP host", httpHost);
         NODE_ID.check(nodeId);
         CLIENT_PORT.check(clientPort);
-        OptionRules.checkJoin(clientPort, join, bootstrap);
+        OptionRules.checkJoin(clientPort != NO_PORT, join, bootstrap);
         HTTP_PORT.check(httpPort);
         RAFT_PORT.check(raftPort);
         SEGMENT_ENTRIES_MAX.check(segmentEntriesMax);
@@ -497,10 +494,31 @@ public record NodeOptions(
                 (String) STORAGE.byDefault());
     }
 
+    /** Creates options from a draft, which validates them. */
+    private static NodeOptions build(Draft draft) {
+        RecordComponent[] components = NodeOptions.class.getRecordComponents();
+        var types = new Class<?>[components.length];
+        var values = new Object[components.length];
+        try {
+            for (int i = 0; i < components.length; i++) {
+                types[i] = components[i].getType();
+                values[i] = Draft.class.getField(components[i].getName()).get(draft);
+            }
+            return NodeOptions.class.getConstructor(types).newInstance(values);
+        } catch (InvocationTargetException refused) {
+            throw refused.getCause() instanceof RuntimeException cause
+                    ? cause
+                    : new IllegalStateException(refused);
+        } catch (ReflectiveOperationException missing) {
+            throw new IllegalStateException(
+                    "NodeOptions.Draft must have a field for each record component", missing);
+        }
+    }
+
     private static NodeOptions defaults() {
         var draft = new Draft();
         OptionValues.defaults().applyTo(draft);
-        return OptionRules.build(draft);
+        return build(draft);
     }
 
     /**
@@ -533,64 +551,12 @@ public record NodeOptions(
     }
 
     /**
-     * Returns the reasons why a node could not start with these options, such as a missing
-     * certificate or two equal ports. The list is empty if none is found. This method blocks while
-     * it reads files and resolves hosts. It opens no port, and does not examine stored data.
-     *
-     * @param warnings takes problems that do not prevent a start, such as a certificate's expiry
-     */
-    public List<String> startProblems(Consumer<String> warnings) {
-        return StartProblems.of(this, warnings);
-    }
-
-    /**
      * Returns the directory that holds this node's files: the data directory, or its subdirectory
      * {@code instanceKey} if that option is set.
      */
     @JsonIgnore
     public Path directory() {
         return instanceKey.isEmpty() ? Path.of(dataDir) : Path.of(dataDir, instanceKey);
-    }
-
-    @JsonIgnore
-    FsyncPolicy fsyncPolicy() {
-        return OptionRules.parseFsync(fsync);
-    }
-
-    @JsonIgnore
-    Backend backend() {
-        return OptionRules.parseStorage(storage);
-    }
-
-    @JsonIgnore
-    ProtocolOptions protocol() {
-        return new ProtocolOptions(
-                clientHost,
-                frameBytesMax,
-                connectionsMax,
-                inFlightRequestsMax,
-                inFlightBytesMax,
-                idleMillis,
-                frameMillis,
-                slowReaderMillis);
-    }
-
-    @JsonIgnore
-    long memoryBytes() {
-        return memoryBytesMax > 0
-                ? memoryBytesMax
-                : NodeMemory.limitFor(
-                        Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
-    }
-
-    @JsonIgnore
-    ConsoleOptions console() {
-        return new ConsoleOptions(httpHost, httpPort, httpConnectionsMax, httpRequestMillis);
-    }
-
-    @JsonIgnore
-    ReadRule readRule() {
-        return ReadRule.of(reads);
     }
 
     /**
@@ -602,7 +568,7 @@ public record NodeOptions(
     public NodeOptions with(Consumer<Draft> change) {
         Draft draft = JSON.convertValue(this, Draft.class);
         change.accept(draft);
-        return OptionRules.build(draft);
+        return build(draft);
     }
 
     /**

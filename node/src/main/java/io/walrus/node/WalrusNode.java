@@ -8,7 +8,12 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
+import io.walrus.node.protocol.LocalTransport;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.wiring.NodeConsole;
+import io.walrus.node.wiring.NodeWiring;
+import io.walrus.node.wiring.StartFailure;
+import io.walrus.node.wiring.StartProblems;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.util.ArrayList;
@@ -17,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -158,6 +164,17 @@ public final class WalrusNode {
             }
         }
         return stopped.future();
+    }
+
+    /**
+     * Returns the reasons why a node could not start with the options, such as a missing
+     * certificate or two equal ports. The list is empty if none is found. This method blocks while
+     * it reads files and resolves hosts. It opens no port, and does not examine stored data.
+     *
+     * @param warnings takes problems that do not prevent a start, such as a certificate's expiry
+     */
+    public static List<String> startProblems(NodeOptions options, Consumer<String> warnings) {
+        return StartProblems.of(options, warnings);
     }
 
     /** Creates an attachment, which is closed when the node stops. */
@@ -319,7 +336,7 @@ public final class WalrusNode {
     }
 
     /** What the cluster agrees on, as this node sees it. */
-    ClusterMetadata view() {
+    public ClusterMetadata view() {
         return wiring.metadata().view();
     }
 

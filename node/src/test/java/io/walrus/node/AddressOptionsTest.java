@@ -3,6 +3,7 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.node.options.Advertised;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.options.OptionRules;
 import io.walrus.wal.FsyncPolicy;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ class FsyncOptionTest {
     }
 
     private static FsyncPolicy fsync(String text) {
-        return NodeOptions.DEFAULTS.with(draft -> draft.fsync = text).fsyncPolicy();
+        return OptionRules.parseFsync(
+                NodeOptions.DEFAULTS.with(draft -> draft.fsync = text).fsync());
     }
 }

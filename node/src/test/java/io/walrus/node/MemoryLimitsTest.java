@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
+import io.walrus.node.security.PeerToken;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;

@@ -6,6 +6,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.Peer;
+import io.walrus.node.security.PeerToken;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

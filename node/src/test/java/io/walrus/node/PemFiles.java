@@ -18,7 +18,7 @@ import java.util.concurrent.Callable;
  * Certificates for tests, made by the JDK's keytool. Each one is made once in a build directory and
  * copied to whoever asks for it again, since keytool takes longer than most tests.
  */
-final class PemFiles {
+public final class PemFiles {
 
     private static final String PASSWORD = "password";
 
@@ -30,24 +30,24 @@ final class PemFiles {
 
     private final Path dir;
 
-    PemFiles(Path dir) {
+    public PemFiles(Path dir) {
         this.dir = dir;
     }
 
     /** A self-signed certificate for 127.0.0.1 under {@code name}.crt and {@code name}.key. */
-    void selfSigned(String name) {
+    public void selfSigned(String name) {
         write(name, made(name, name, "-ext", "san=ip:127.0.0.1"));
     }
 
     /** A self-signed certificate for 127.0.0.1 that has expired. */
-    void expired(String name) {
+    public void expired(String name) {
         write(
                 name,
                 made(name + "-expired", name, "-ext", "san=ip:127.0.0.1", "-startdate", "-11y"));
     }
 
     /** Writes the certificates of the parts to {@code name}.crt, in that order. */
-    Path joined(String name, String... parts) throws IOException {
+    public Path joined(String name, String... parts) throws IOException {
         var all = new StringBuilder();
         for (String part : parts) {
             all.append(Files.readString(crt(part)));
@@ -56,12 +56,12 @@ final class PemFiles {
     }
 
     /** An authority, under {@code name}.crt. */
-    void authority(String name) {
+    public void authority(String name) {
         write(name, made(authorityAlias(name), name, "-ext", "bc:c"));
     }
 
     /** A certificate for 127.0.0.1 that the authority has signed. */
-    void signed(String name, String authority) {
+    public void signed(String name, String authority) {
         String signer = authorityAlias(authority);
         write(
                 name,
@@ -72,11 +72,11 @@ final class PemFiles {
         return name + "-authority";
     }
 
-    Path crt(String name) {
+    public Path crt(String name) {
         return dir.resolve(name + ".crt");
     }
 
-    Path key(String name) {
+    public Path key(String name) {
         return dir.resolve(name + ".key");
     }
 
@@ -154,7 +154,7 @@ final class PemFiles {
         }
     }
 
-    static String pem(String what, byte[] bytes) {
+    public static String pem(String what, byte[] bytes) {
         return "-----BEGIN %s-----%n%s%n-----END %s-----%n"
                 .formatted(
                         what,

@@ -10,6 +10,7 @@ import io.walrus.cli.WalrusCommandLine;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.node.command.NodeCommands;
+import io.walrus.node.wiring.StartFailure;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

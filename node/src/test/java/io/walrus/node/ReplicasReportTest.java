@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.wiring.NodeWiring;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -9,6 +9,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.security.PeerToken;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

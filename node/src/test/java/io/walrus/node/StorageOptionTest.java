@@ -3,6 +3,7 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.node.options.OptionRules;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
 import java.nio.file.Path;
@@ -36,7 +37,9 @@ class StorageOptionTest {
         "' Auto ', AUTO"
     })
     void eachBackendHasAWord(String word, Backend backend) {
-        assertThat(NodeOptions.DEFAULTS.with(draft -> draft.storage = word).backend())
+        assertThat(
+                        OptionRules.parseStorage(
+                                NodeOptions.DEFAULTS.with(draft -> draft.storage = word).storage()))
                 .isEqualTo(backend);
     }
 

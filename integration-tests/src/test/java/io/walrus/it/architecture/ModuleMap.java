@@ -54,9 +54,9 @@ final class ModuleMap {
 
             node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing
             node.console            : node.access node.task node.observe protocol metadata
-            node.options            : text
+            node.options            : metadata text wal
             node.access             : protocol text
-            node.task               : wal.time
+            node.task               : protocol wal.time
             node.tls                : text
             node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
@@ -67,7 +67,7 @@ final class ModuleMap {
             node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
             node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit
-            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client
+            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership
             node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
             node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group
@@ -79,9 +79,15 @@ final class ModuleMap {
             node.doctor             : node.observe text wal
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node                    : node.task node.retention node.directory node.group node.options node.access node.tls node.protocol node.routing node.replica node.storage node.peer node.observe node.console metadata metadata.raft metadata.raft.classpath metadata.lease wal client protocol text node.logging node.commit node.spi
+            node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
+            node.membership         : metadata metadata.lease metadata.raft node.routing protocol
+            node.security           : node node.access node.observe node.tls text
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal
+            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
+            node.LocalCluster       : node.wiring
+            node.NodeMeters         : node.observe node.wiring
             node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
-            node.NodeMain           : node.command node.logging cli
+            node.NodeMain           : cli node.command node.logging node.wiring
             node.junit              : node client
             """;
 

@@ -2,6 +2,7 @@ package io.walrus.node.command;
 
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.WalrusNode;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionVariables;
 import io.walrus.node.options.OptionsText;
@@ -111,7 +112,7 @@ final class NodeSettings {
 
     /** Returns the reasons why the process could not start with these options. */
     List<String> problems(NodeOptions options, Consumer<String> warnings) {
-        var problems = new ArrayList<>(options.startProblems(warnings));
+        var problems = new ArrayList<>(WalrusNode.startProblems(options, warnings));
         Path log = logFile();
         if (log != null
                 && (Files.isDirectory(log) || (Files.exists(log) && !Files.isWritable(log)))) {

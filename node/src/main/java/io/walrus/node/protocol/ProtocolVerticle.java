@@ -9,6 +9,7 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
+import io.walrus.node.membership.MembershipChanges;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.routing.Router;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.walrus.node.NodeOptions;
+import io.walrus.node.WalrusNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -175,7 +176,7 @@ class ConfigurationTest {
     void tildeIsAProblemForAnEmbeddedNode() {
         NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.dataDir = "~/data");
 
-        assertThat(options.startProblems(warning -> {}))
+        assertThat(WalrusNode.startProblems(options, warning -> {}))
                 .singleElement()
                 .asString()
                 .contains("write the full path");

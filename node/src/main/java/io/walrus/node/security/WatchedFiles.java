@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
 import io.vertx.core.Vertx;
 import io.walrus.text.TextFile;

@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
@@ -11,20 +11,28 @@ import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.access.AccessRules;
+import io.walrus.node.membership.Polling;
+import io.walrus.node.membership.RaftMembershipChanges;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.ReplicaSentence;
 import io.walrus.node.observe.WalrusVersion;
+import io.walrus.node.options.OptionRules;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
+import io.walrus.node.protocol.LocalTransport;
 import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.node.protocol.ProtocolVerticle;
 import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
+import io.walrus.node.security.PeerToken;
+import io.walrus.node.security.PortTls;
+import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.storage.LeasedWrites;
 import io.walrus.node.storage.LogDirectory;
@@ -36,6 +44,7 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.MemoryAudit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.OutOfMemoryWatch;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
@@ -52,7 +61,7 @@ import java.util.function.LongSupplier;
  * the directory), metadata, routing, and the client port last; and takes them down in the opposite
  * order, but for the client port, on which routing still answers.
  */
-final class NodeWiring {
+public final class NodeWiring {
 
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
@@ -96,7 +105,7 @@ final class NodeWiring {
     /**
      * @param onUndeploy must stop the node; called when Vert.x undeploys it or closes
      */
-    NodeWiring(Vertx vertx, NodeOptions options, boolean isAddressNew, Runnable onUndeploy) {
+    public NodeWiring(Vertx vertx, NodeOptions options, boolean isAddressNew, Runnable onUndeploy) {
         this.vertx = vertx;
         this.options = options;
         this.isAddressNew = isAddressNew;
@@ -108,7 +117,7 @@ final class NodeWiring {
                         () -> metadata.view(),
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
-        this.memory = new NodeMemory(options.memoryBytes(), options.frameBytesMax());
+        this.memory = new NodeMemory(PartOptions.memoryBytes(options), options.frameBytesMax());
         MemoryAudit.register(options.nodeId(), memory);
         this.outOfMemory = new OutOfMemoryWatch(vertx);
         // From the timer thread, because the context of a part ends while the node stops.
@@ -123,7 +132,7 @@ final class NodeWiring {
     /**
      * @param onOutOfMemory must stop the node
      */
-    Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
+    public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
         return security.start(vertx)
                 .compose(read -> kafka.load())
@@ -194,11 +203,11 @@ final class NodeWiring {
                 new SegmentStore(
                         new StorageOptions(
                                 options.directory().resolve("log"),
-                                options.fsyncPolicy(),
+                                OptionRules.parseFsync(options.fsync()),
                                 options.segmentEntriesMax(),
                                 options.segmentBytesMax(),
                                 options.storageWorkers(),
-                                options.backend()),
+                                OptionRules.parseStorage(options.storage())),
                         leasedWrites,
                         segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),
@@ -263,21 +272,21 @@ final class NodeWiring {
     }
 
     private Future<Void> openForThisProcess() {
-        local = new LocalVerticle(options.protocol(), services.future());
+        local = new LocalVerticle(PartOptions.protocol(options), services.future());
         return deploy(local, ThreadingModel.EVENT_LOOP).mapEmpty();
     }
 
     /** A transport that needs no connection; null as long as the node has not started. */
-    LocalTransport localTransport() {
+    public LocalTransport localTransport() {
         LocalVerticle open = local;
         return open == null ? null : new LocalTransport(open.open());
     }
 
-    NodeConsole console() {
+    public NodeConsole console() {
         return console;
     }
 
-    Vertx vertx() {
+    public Vertx vertx() {
         return vertx;
     }
 
@@ -306,7 +315,7 @@ final class NodeWiring {
     private Future<Void> deployListener(ProtocolVerticle.Services open) {
         var listener =
                 new ProtocolVerticle(
-                        options.protocol(),
+                        PartOptions.protocol(options),
                         clientPort,
                         open,
                         tls.forServer(),
@@ -361,7 +370,7 @@ final class NodeWiring {
                 "node " + options.nodeId() + " was stopped before it was ready");
     }
 
-    void tellFailure(Throwable cause) {
+    public void tellFailure(Throwable cause) {
         if (cause != null) {
             OutOfMemory.check(cause);
             failure.tryFail(cause);
@@ -369,7 +378,7 @@ final class NodeWiring {
     }
 
     /** Fails when a part of this node has stopped by itself; the node should be stopped then. */
-    Future<Void> failure() {
+    public Future<Void> failure() {
         return failure.future();
     }
 
@@ -403,7 +412,7 @@ final class NodeWiring {
                         LEASE_SYNC_MILLIS,
                         options.monitorMillis(),
                         options.topicsMax(),
-                        options.readRule());
+                        OptionRules.readRule(options.reads()));
         String peerToken = peerToken();
         peers =
                 new PeerLinks(
@@ -498,7 +507,7 @@ final class NodeWiring {
     }
 
     /** Completes when the node has left its cluster because it was asked to. */
-    Future<Void> left() {
+    public Future<Void> left() {
         return left.future();
     }
 
@@ -506,7 +515,7 @@ final class NodeWiring {
      * Gives what this node leads to others, so that its end is a pause for writers and not a
      * failover; at most so long, and whatever comes of it.
      */
-    Future<Void> transferLeadership(long millisMax) {
+    public Future<Void> transferLeadership(long millisMax) {
         return membership == null
                 ? Future.succeededFuture()
                 : membership.transferLeadership(millisMax).otherwiseEmpty();
@@ -517,7 +526,7 @@ final class NodeWiring {
     }
 
     /** Stops all that was started, and then fails with the first failure, if any. */
-    Future<Void> stop() {
+    public Future<Void> stop() {
         MemoryAudit.beforeStop(memory);
         isStopping = true;
         services.tryFail("the node is stopping");
@@ -553,7 +562,7 @@ final class NodeWiring {
     }
 
     /** Known as soon as the node routes; before, and after its end, nobody is asked. */
-    Optional<DataPlaneWiring> dataPlane() {
+    public Optional<DataPlaneWiring> dataPlane() {
         return Optional.ofNullable(services.future().succeeded() && !isStopping ? plane : null);
     }
 
@@ -561,31 +570,31 @@ final class NodeWiring {
         return Optional.ofNullable(peers);
     }
 
-    int httpPort() {
+    public int httpPort() {
         return console.port();
     }
 
-    KafkaPort kafka() {
+    public KafkaPort kafka() {
         return kafka;
     }
 
-    NodeMemory memory() {
+    public NodeMemory memory() {
         return memory;
     }
 
-    ConnectionCounts clientConnections() {
+    public ConnectionCounts clientConnections() {
         return clientConnections;
     }
 
-    int clientPort() {
+    public int clientPort() {
         return clientPort;
     }
 
-    RaftMetadata metadata() {
+    public RaftMetadata metadata() {
         return metadata;
     }
 
-    SegmentStore store() {
+    public SegmentStore store() {
         return store;
     }
 }

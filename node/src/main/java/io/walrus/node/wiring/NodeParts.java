@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.vertx.core.Context;
 import io.vertx.core.Deployable;

@@ -1,9 +1,10 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.SecondClusterException;
+import io.walrus.node.NodeOptions;
 import io.walrus.text.HostPort;
 import java.net.BindException;
 import java.nio.file.AccessDeniedException;
@@ -16,11 +17,11 @@ import java.util.concurrent.CompletionException;
  * One clear line for a start that failed, or a node that stopped by itself: what was expected, what
  * was found, what to do.
  */
-final class StartFailure {
+public final class StartFailure {
 
     private StartFailure() {}
 
-    static String explain(Throwable failure, NodeOptions options) {
+    public static String explain(Throwable failure, NodeOptions options) {
         if (causeOf(failure, SecondClusterException.class)
                 instanceof SecondClusterException second) {
             return "%s. Start it with --join %s to join as a new store; you do not need to empty %s first"
@@ -63,7 +64,7 @@ final class StartFailure {
     /**
      * The same failure, with the option to change if the client or Raft port could not be bound.
      */
-    static Throwable withPortOption(Throwable failure, NodeOptions options) {
+    public static Throwable withPortOption(Throwable failure, NodeOptions options) {
         if (!(causeOf(failure, BindException.class) instanceof BindException refused)
                 || refused instanceof KafkaPort.Unavailable) {
             return failure;
@@ -109,7 +110,7 @@ final class StartFailure {
                 : refused.getReason();
     }
 
-    static Throwable causeOf(Throwable failure, Class<? extends Throwable> kind) {
+    public static Throwable causeOf(Throwable failure, Class<? extends Throwable> kind) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (kind.isInstance(cause)) {
                 return cause;

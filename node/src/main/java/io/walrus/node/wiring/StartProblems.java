@@ -1,8 +1,12 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.options.Advertised;
+import io.walrus.node.options.OptionRules;
+import io.walrus.node.security.SecurityFiles;
 import io.walrus.text.PathText;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
@@ -20,7 +24,7 @@ import java.util.stream.Stream;
  * Finds the reasons why a node cannot start with options that are valid in themselves. It reads the
  * files that the options name, but opens no port and changes nothing.
  */
-final class StartProblems {
+public final class StartProblems {
 
     /**
      * @param flag the prefix of the port's flags
@@ -44,7 +48,7 @@ final class StartProblems {
         this.options = options;
     }
 
-    static List<String> of(NodeOptions options, Consumer<String> warnings) {
+    public static List<String> of(NodeOptions options, Consumer<String> warnings) {
         var found = new StartProblems(options);
         found.checkLimits();
         found.checkPorts();
@@ -62,9 +66,9 @@ final class StartProblems {
     }
 
     private void checkLimits() {
-        attempt("", options::protocol);
+        attempt("", () -> PartOptions.protocol(options));
         if (options.httpPort() != NodeOptions.NO_PORT) {
-            attempt("", options::console);
+            attempt("", () -> PartOptions.console(options));
         }
         if (options.storageWorkers() < 1) {
             problems.add("expected at least 1 storage worker, got " + options.storageWorkers());
@@ -144,7 +148,7 @@ final class StartProblems {
         } else if (!Files.isWritable(existing) && !Files.isWritable(existing.resolve("log"))) {
             problems.add(StartFailure.notWritable(existing.toString()));
         }
-        if (options.backend() == Backend.IO_URING) {
+        if (OptionRules.parseStorage(options.storage()) == Backend.IO_URING) {
             Wal.obstacle(Backend.IO_URING)
                     .ifPresent(why -> problems.add("--storage io-uring is not available: " + why));
         }

@@ -1,8 +1,9 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.SecurityState;
 import io.walrus.node.tls.TlsSettings;
@@ -15,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The certificate, key, authority and tokens files of a node. */
-final class SecurityFiles {
+public final class SecurityFiles {
 
     private static final System.Logger LOG = System.getLogger(SecurityFiles.class.getName());
 
@@ -26,7 +27,7 @@ final class SecurityFiles {
      * @param whenTlsChanged takes the options for ports after each reload
      * @param decoyKey see {@link AccessRules#parse(String, Supplier)}
      */
-    SecurityFiles(
+    public SecurityFiles(
             NodeOptions options,
             Consumer<ServerSSLOptions> whenTlsChanged,
             Supplier<String> decoyKey) {
@@ -41,7 +42,7 @@ final class SecurityFiles {
      * @throws IllegalArgumentException if a node cannot start with these files; the message names
      *     the file and the problem
      */
-    static List<String> check(NodeOptions options) {
+    public static List<String> check(NodeOptions options) {
         return new SecurityFiles(options, changed -> {}, () -> "").load();
     }
 
@@ -60,7 +61,7 @@ final class SecurityFiles {
     }
 
     /** Reads the files, and from then on reloads them when they change. */
-    Future<Void> start(Vertx vertx) {
+    public Future<Void> start(Vertx vertx) {
         return vertx.executeBlocking(this::load)
                 .onSuccess(
                         warnings -> {
@@ -71,20 +72,20 @@ final class SecurityFiles {
                 .mapEmpty();
     }
 
-    void stop() {
+    public void stop() {
         tls.files().stop();
         tokens.files().stop();
     }
 
-    PortTls tls() {
+    public PortTls tls() {
         return tls;
     }
 
-    AccessRules rules() {
+    public AccessRules rules() {
         return tokens.rules();
     }
 
-    SecurityState state() {
+    public SecurityState state() {
         Instant now = Instant.now();
         Optional<TlsSettings> settings = tls.current();
         return new SecurityState(

@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import java.io.IOException;
 import java.net.InetAddress;

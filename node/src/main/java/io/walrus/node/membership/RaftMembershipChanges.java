@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.membership;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -12,7 +12,6 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
-import io.walrus.node.protocol.MembershipChanges;
 import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.routing.Losses;
 import io.walrus.protocol.ErrorCode;
@@ -33,7 +32,7 @@ import java.util.function.Supplier;
  *
  * <p>Any thread; nothing blocks.
  */
-final class RaftMembershipChanges implements MembershipChanges {
+public final class RaftMembershipChanges implements MembershipChanges {
 
     private static final long AGREED_MILLIS_MAX = 1_000;
     private static final long UNDRAIN_MILLIS_MAX = 5_000;
@@ -54,7 +53,8 @@ final class RaftMembershipChanges implements MembershipChanges {
     private final DataPlaneWiring plane;
     private final Promise<Void> left = Promise.promise();
 
-    RaftMembershipChanges(Vertx vertx, int nodeId, RaftMetadata metadata, DataPlaneWiring plane) {
+    public RaftMembershipChanges(
+            Vertx vertx, int nodeId, RaftMetadata metadata, DataPlaneWiring plane) {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
@@ -62,7 +62,7 @@ final class RaftMembershipChanges implements MembershipChanges {
     }
 
     /** Completes when the node has left its cluster and should be stopped. */
-    Future<Void> left() {
+    public Future<Void> left() {
         return left.future();
     }
 
@@ -103,7 +103,7 @@ final class RaftMembershipChanges implements MembershipChanges {
      * Completes when this node leads nothing, neither topics nor the metadata, or nobody else
      * lives; fails when that takes too long, and goes on.
      */
-    Future<Void> transferLeadership(long millisMax) {
+    public Future<Void> transferLeadership(long millisMax) {
         return ours(plane.drain())
                 .compose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX))
                 .timeout(AGREED_MILLIS_MAX, TimeUnit.MILLISECONDS)

@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
@@ -7,6 +7,7 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.console.ConsoleVerticle;
@@ -37,7 +38,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** Connects a node's status and metrics to its HTTP port. */
-final class NodeConsole {
+public final class NodeConsole {
 
     /** Deploys a verticle so that the node takes it down when it stops. */
     @FunctionalInterface
@@ -79,15 +80,15 @@ final class NodeConsole {
         return fanOut;
     }
 
-    MetricsFanOut fanOut() {
+    public MetricsFanOut fanOut() {
         return fanOut;
     }
 
-    NodeStatus status() {
+    public NodeStatus status() {
         return status;
     }
 
-    ReaderLags lags() {
+    public ReaderLags lags() {
         return new ReaderLags(
                 status,
                 this::committedOffsets,
@@ -133,13 +134,13 @@ final class NodeConsole {
         events.add("recovery", "opened the log: " + status.recovery().summary());
         var verticle =
                 new ConsoleVerticle(
-                        options.console(),
+                        PartOptions.console(options),
                         options.httpTls() ? tls : null,
                         new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
                         new RoutedSource(),
                         wiring::access,
                         status.httpConnections(),
-                        new MemoryBudget(options.memoryBytes() / 16));
+                        new MemoryBudget(PartOptions.memoryBytes(options) / 16));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)
                 .onSuccess(deployed -> opened(verticle))
                 .<Void>mapEmpty()

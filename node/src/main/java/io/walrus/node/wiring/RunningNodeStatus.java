@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.DiskForecast;

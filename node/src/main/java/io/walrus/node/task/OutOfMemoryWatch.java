@@ -1,12 +1,10 @@
-package io.walrus.node;
+package io.walrus.node.task;
 
 import io.vertx.core.Context;
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
-import io.walrus.node.task.HeapProbe;
-import io.walrus.node.task.OutOfMemory;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Tells a node that its code, or that of another node in the JVM, has run out of memory, or that
  * the heap is exhausted. A large allocation that fails in the host application does not count.
  */
-final class OutOfMemoryWatch {
+public final class OutOfMemoryWatch {
 
     private static final System.Logger LOG = System.getLogger(OutOfMemoryWatch.class.getName());
 
@@ -29,12 +27,12 @@ final class OutOfMemoryWatch {
 
     private volatile long timer = -1;
 
-    OutOfMemoryWatch(Vertx vertx) {
+    public OutOfMemoryWatch(Vertx vertx) {
         this.vertx = vertx;
     }
 
     /** Remembers errors from now on. */
-    void start() {
+    public void start() {
         OutOfMemory.addListener(listener);
     }
 
@@ -42,7 +40,7 @@ final class OutOfMemoryWatch {
      * Calls the handler after an error, repeatedly until {@link #stop}. It is called from a timer,
      * since the thread that caught the error may hold locks.
      */
-    void whenCaught(Consumer<OutOfMemoryError> handler) {
+    public void whenCaught(Consumer<OutOfMemoryError> handler) {
         timer =
                 vertx.setPeriodic(
                         CHECK_MILLIS,
@@ -55,13 +53,13 @@ final class OutOfMemoryWatch {
                         });
     }
 
-    void stop() {
+    public void stop() {
         OutOfMemory.removeListener(listener);
         vertx.cancelTimer(timer);
     }
 
     /** The same verticle, with the errors watched that Vert.x catches in its handlers. */
-    Deployable watched(Deployable verticle) {
+    public Deployable watched(Deployable verticle) {
         return new Deployable() {
             @Override
             public Future<?> deploy(Context context) throws Exception {

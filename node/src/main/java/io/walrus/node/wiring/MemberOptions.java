@@ -1,6 +1,9 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.options.Advertised;
+import io.walrus.node.security.PortTls;
 import io.walrus.text.HostPort;
 
 /** Derives the options of a node's member of the Raft group. */

@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,6 +8,9 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.security.SecurityFiles;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

@@ -1,5 +1,6 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
+import io.walrus.node.NodeOptions;
 import io.walrus.node.access.AccessRules;
 import io.walrus.text.TextFile;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
@@ -10,7 +10,11 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.options.Advertised;
+import io.walrus.node.options.OptionRules;
 import io.walrus.node.protocol.ProtocolOptions;
+import io.walrus.node.security.PortTls;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.task.FailureLog;
@@ -32,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lock orders the opening and the closing of the listener, which run on worker threads.
  */
-final class KafkaPort {
+public final class KafkaPort {
 
     /** The port cannot be bound. The message already names the options to change. */
     static final class Unavailable extends BindException {
@@ -164,7 +168,7 @@ final class KafkaPort {
     }
 
     private KafkaOptions listenerOptions() {
-        ProtocolOptions limits = options.protocol();
+        ProtocolOptions limits = PartOptions.protocol(options);
         return new KafkaOptions(
                 new ProtocolOptions(
                         host,
@@ -233,11 +237,11 @@ final class KafkaPort {
         listener.close();
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
-    String advertised() {
+    public String advertised() {
         KafkaAddress address = advertised;
         if (address == null) {
             throw new IllegalStateException(

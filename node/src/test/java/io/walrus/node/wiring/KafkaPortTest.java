@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.KafkaAddress;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.PemFiles;
 import io.walrus.node.access.NewToken;
 import io.walrus.node.command.StartMessage;
 import io.walrus.node.kafka.RawKafkaClient;

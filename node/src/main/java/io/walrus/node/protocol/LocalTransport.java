@@ -1,19 +1,18 @@
-package io.walrus.node;
+package io.walrus.node.protocol;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.CommandTransport;
-import io.walrus.node.protocol.LocalVerticle;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 
 /** Connects a client to the node in the same process; any thread. */
-final class LocalTransport implements CommandTransport {
+public final class LocalTransport implements CommandTransport {
 
     private final LocalVerticle.Connection connection;
 
-    LocalTransport(LocalVerticle.Connection connection) {
+    public LocalTransport(LocalVerticle.Connection connection) {
         this.connection = connection;
     }
 

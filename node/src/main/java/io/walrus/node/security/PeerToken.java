@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
@@ -8,13 +8,13 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /** What a connection from another node of the same cluster shows. */
-final class PeerToken {
+public final class PeerToken {
 
     private static final String ALGORITHM = "HmacSHA256";
 
     private PeerToken() {}
 
-    static String of(String clusterId, String secret) {
+    public static String of(String clusterId, String secret) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
             byte[] key = ("walrus-peer:" + secret).getBytes(StandardCharsets.UTF_8);

@@ -1,9 +1,11 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.net.SSLOptions;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.PemFiles;
 import io.walrus.node.tls.TlsFiles;
 import io.walrus.node.tls.TlsSettings;
 import java.io.IOException;

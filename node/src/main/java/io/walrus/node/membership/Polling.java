@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.membership;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Waits for a condition that has no event, by checking it repeatedly. Any thread; never blocks. */
-final class Polling {
+public final class Polling {
 
     private static final long EVERY_MILLIS = 5;
 
@@ -18,7 +18,7 @@ final class Polling {
      *
      * @param check completes the promise, fails it, or leaves it as it is
      */
-    static Future<Void> until(Vertx vertx, long millisMax, Consumer<Promise<Void>> check) {
+    public static Future<Void> until(Vertx vertx, long millisMax, Consumer<Promise<Void>> check) {
         Promise<Void> promise = Promise.promise();
         checkLater(vertx, promise, check);
         return promise.future()

@@ -1,9 +1,10 @@
-package io.walrus.node;
+package io.walrus.node.wiring;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.directory.DataDirectory;
 import io.walrus.node.directory.StoreStamp;
 import java.nio.file.Path;

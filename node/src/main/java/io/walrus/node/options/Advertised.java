@@ -1,4 +1,4 @@
-package io.walrus.node;
+package io.walrus.node.options;
 
 import io.walrus.text.HostPort;
 
@@ -9,10 +9,10 @@ import io.walrus.text.HostPort;
  * @param host empty: the one that is listened on; an IPv6 address without brackets
  * @param port 0: the one that is listened on
  */
-record Advertised(String host, int port) {
+public record Advertised(String host, int port) {
 
     /** Reads {@code host} or {@code host:port}; an empty text is nothing in particular. */
-    static Advertised parse(String what, String text, boolean needsPort) {
+    public static Advertised parse(String what, String text, boolean needsPort) {
         if (text.isEmpty()) {
             return new Advertised("", 0);
         }
@@ -31,16 +31,16 @@ record Advertised(String host, int port) {
         }
     }
 
-    String hostOr(String listened) {
+    public String hostOr(String listened) {
         return host.isEmpty() ? listened : host;
     }
 
-    int portOr(int listened) {
+    public int portOr(int listened) {
         return port == 0 ? listened : port;
     }
 
     /** As it is written, an IPv6 address before a port in brackets; empty if it is nothing. */
-    String text() {
+    public String text() {
         return host.isEmpty() ? "" : new HostPort(host, port).toString();
     }
 }

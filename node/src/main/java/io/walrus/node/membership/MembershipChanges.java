@@ -1,4 +1,4 @@
-package io.walrus.node.protocol;
+package io.walrus.node.membership;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.Reply;

@@ -1,7 +1,8 @@
-package io.walrus.node;
+package io.walrus.node.security;
 
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.tls.TlsFiles;
 import io.walrus.node.tls.TlsSettings;
 import java.io.IOException;
@@ -16,7 +17,7 @@ import java.util.function.Consumer;
  * The TLS options of all of a node's ports. Certificates are read again when their files change,
  * without a restart.
  */
-final class PortTls {
+public final class PortTls {
 
     private final WatchedFiles<TlsSettings> watched;
     private final Consumer<ServerSSLOptions> whenChanged;
@@ -67,17 +68,17 @@ final class PortTls {
     }
 
     /** For the client port; null: plain TCP. */
-    ServerSSLOptions forServer() {
+    public ServerSSLOptions forServer() {
         return current.map(TlsSettings::forClients).orElse(null);
     }
 
     /** For the Raft port of a node that has a certificate. */
-    ServerSSLOptions forRaftPort() {
+    public ServerSSLOptions forRaftPort() {
         return current.orElseThrow().forRaftPort();
     }
 
     /** For connections to other nodes; null: plain TCP. */
-    ClientSSLOptions forPeers() {
+    public ClientSSLOptions forPeers() {
         return current.map(TlsSettings::forPeers).orElse(null);
     }
 }
