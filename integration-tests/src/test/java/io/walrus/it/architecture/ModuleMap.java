@@ -60,19 +60,20 @@ final class ModuleMap {
             node.tls                : text
             node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
-            node.append             : node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor
+            node.wait               : node.task node.peer metadata protocol
+            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
             node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol
             node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership
             node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
             node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group
             node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol
-            node.kafka.data         : metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
+            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
             node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi
             node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol

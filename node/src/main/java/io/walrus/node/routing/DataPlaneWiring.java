@@ -39,6 +39,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.wait.Waiters;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -68,6 +69,8 @@ public final class DataPlaneWiring {
     private final RequestHandlers handlers;
     private final Router router;
     private final RecordReads recordReads;
+    private final Waiters waiters;
+    private final LeaderWatches watches;
     private final Maintenance maintenance;
 
     /** Creates a data plane that has no zone and does not rebalance. */
@@ -116,6 +119,7 @@ public final class DataPlaneWiring {
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
+        this.waiters = new Waiters(scheduler);
         LongSupplier clockNanos = scheduler::nanoTime;
 
         var appends = new AppendRouter(self, metadata, store, peers, clockNanos);
@@ -179,7 +183,7 @@ public final class DataPlaneWiring {
                 new RetentionMonitor(
                         self, metadata, sizes, readers, rollover, removal, survey, scheduler);
 
-        var watches =
+        this.watches =
                 new LeaderWatches(
                         (node, wait) ->
                                 metadata.view()
@@ -196,7 +200,7 @@ public final class DataPlaneWiring {
                                                                                         .leaseSyncMillis()))
                                                                 .map(false)),
                         this::wake);
-        this.recordReads = new RecordReads(self, metadata, store, reads, cursors, watches);
+        this.recordReads = new RecordReads(self, metadata, store, reads, cursors);
         var groupWatches = new GroupWatches(self.nodeId(), metadata, peers, groups, clockNanos);
         var longPolls =
                 new LongPolls(
@@ -211,6 +215,7 @@ public final class DataPlaneWiring {
                         cursors,
                         rollover,
                         changes,
+                        waiters,
                         longPolls,
                         watches,
                         groups,
@@ -234,7 +239,9 @@ public final class DataPlaneWiring {
                         rollover,
                         replication,
                         reconciler,
-                        topic -> appends.isAwaited(topic) || handlers.waiting().isAwaited(topic)));
+                        topic ->
+                                appends.isAwaited(topic)
+                                        || waiters.isAwaited(Waiters.Event.LEADER, topic)));
         this.maintenance =
                 new Maintenance(
                         metadata,
@@ -258,7 +265,7 @@ public final class DataPlaneWiring {
                                 appends,
                                 handlers,
                                 longPolls,
-                                recordReads,
+                                waiters,
                                 cursors,
                                 groups,
                                 committedOffsets));
@@ -278,6 +285,14 @@ public final class DataPlaneWiring {
 
     public RecordReads recordReads() {
         return recordReads;
+    }
+
+    public Waiters waiters() {
+        return waiters;
+    }
+
+    public LeaderWatches watches() {
+        return watches;
     }
 
     public Maintenance maintenance() {
@@ -374,7 +389,7 @@ public final class DataPlaneWiring {
 
     private void wake(String topic) {
         handlers.wake(topic);
-        recordReads.wake(topic);
+        waiters.signal(Waiters.Event.ENTRIES, topic);
     }
 
     private RequestHandlers handlers() {

@@ -1,6 +1,8 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,7 +15,7 @@ import java.util.function.Consumer;
  * <p>Each takes a connection, so consumers of a topic share one and their number is limited. A
  * consumer without one is checked at each tick. Any thread; nothing blocks.
  */
-final class LeaderWatches {
+public final class LeaderWatches {
     static final int WATCHES_MAX = 256;
     private static final int WATCH_MILLIS = 4_000;
 
@@ -43,6 +45,19 @@ final class LeaderWatches {
      */
     boolean watch(int node, String topic, int segment, long offset) {
         return watch(node, topic, segment, offset, WATCHES_MAX);
+    }
+
+    /** Likewise for a topic offset, at the leader of the last segment. */
+    public boolean watch(TopicMetadata topic, long topicOffset) {
+        SegmentMetadata last = topic.lastSegment();
+        long base = last.baseOffset().orElse(Long.MAX_VALUE);
+        return base <= topicOffset
+                && watch(
+                        last.leaderNode(),
+                        topic.name(),
+                        last.number(),
+                        topicOffset - base,
+                        WATCHES_MAX / 2);
     }
 
     /** Likewise, but starts no watch while this many are running. */

@@ -21,6 +21,7 @@ import io.walrus.node.segment.SegmentReconciler;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
+import io.walrus.node.wait.Waiters;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class Maintenance {
             AppendRouter appends,
             RequestHandlers handlers,
             LongPolls longPolls,
-            RecordReads recordReads,
+            Waiters waiters,
             SharedCursors cursors,
             Groups groups,
             CommittedOffsets committedOffsets) {}
@@ -123,7 +124,7 @@ public final class Maintenance {
         ticks.add(copies.unreplicated().ticker());
         ticks.add(segments.transfer().ticker());
         ticks.add(requests.appends().ticker());
-        ticks.add(requests.handlers().waiting().ticker());
+        ticks.add(requests.waiters().retryTicker());
 
         monitors.add(segments.reconciler().ticker());
         monitors.add(segments.removed().ticker());
@@ -165,6 +166,7 @@ public final class Maintenance {
         try {
             reportedView = change.view();
             report(change);
+            requests.waiters().onChange(change);
         } finally {
             changing.unlock();
         }
@@ -190,8 +192,6 @@ public final class Maintenance {
                         some -> some.forEach(requests.longPolls()::lookAgain),
                         () -> requests.longPolls().lookAgain());
         requests.appends().onChange(change);
-        requests.handlers().waiting().onChange(change);
-        requests.recordReads().wake(change);
     }
 
     /** Starts the timers, each of which runs only while its part has pending work. */

@@ -5,7 +5,6 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
@@ -18,12 +17,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -40,22 +35,18 @@ public final class RecordReads {
     private final SegmentStore store;
     private final SegmentReader reads;
     private final SharedCursors cursors;
-    private final LeaderWatches leaders;
-    private final Map<String, Queue<Runnable>> watchersByTopic = new ConcurrentHashMap<>();
 
     RecordReads(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
             SegmentReader reads,
-            SharedCursors cursors,
-            LeaderWatches leaders) {
+            SharedCursors cursors) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.reads = reads;
         this.cursors = cursors;
-        this.leaders = leaders;
     }
 
     /**
@@ -129,64 +120,6 @@ public final class RecordReads {
                     true)) {
                 return;
             }
-        }
-    }
-
-    /**
-     * Calls a watcher, on any thread, whenever this node acknowledges entries of a topic or the
-     * topic's metadata changes.
-     *
-     * @return ends the calls
-     */
-    public Runnable watch(String topic, Runnable watcher) {
-        watchersByTopic.compute(
-                topic,
-                (name, watchers) -> {
-                    Queue<Runnable> all =
-                            watchers == null ? new ConcurrentLinkedQueue<>() : watchers;
-                    all.add(watcher);
-                    return all;
-                });
-        return () ->
-                watchersByTopic.computeIfPresent(
-                        topic,
-                        (name, watchers) -> {
-                            watchers.remove(watcher);
-                            return watchers.isEmpty() ? null : watchers;
-                        });
-    }
-
-    /**
-     * Also calls the topic's watchers once its leader, if that is another node, has an entry at a
-     * topic offset. That holds for one call of the watchers.
-     *
-     * @return false if such an entry may not be reported
-     */
-    public boolean watchLeader(TopicMetadata topic, long topicOffset) {
-        SegmentMetadata last = topic.lastSegment();
-        long base = last.baseOffset().orElse(Long.MAX_VALUE);
-        return last.leaderNode() == self.nodeId()
-                || (base <= topicOffset
-                        && leaders.watch(
-                                last.leaderNode(),
-                                topic.name(),
-                                last.number(),
-                                topicOffset - base,
-                                LeaderWatches.WATCHES_MAX / 2));
-    }
-
-    void wake(String topic) {
-        Queue<Runnable> watchers = watchersByTopic.get(topic);
-        if (watchers != null) {
-            watchers.forEach(Runnable::run);
-        }
-    }
-
-    void wake(ViewChange change) {
-        if (change.topics().isPresent()) {
-            change.topics().get().forEach(this::wake);
-        } else {
-            watchersByTopic.keySet().forEach(this::wake);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
@@ -11,11 +12,14 @@ import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -30,16 +34,19 @@ final class RequestForwarder {
     private final PeerLinks peers;
     private final SegmentReader reads;
     private final LongSupplier clockNanos;
-    private final WaitingRequests waiting;
+    private final Waiters waiters;
+    private final Consumer<RoutedRequest> retry;
 
     RequestForwarder(
             LeaseHolder self,
             MetadataService metadata,
             PeerLinks peers,
             SegmentReader reads,
-            WaitingRequests waiting,
+            Waiters waiters,
+            Consumer<RoutedRequest> retry,
             LongSupplier clockNanos) {
-        this.waiting = waiting;
+        this.waiters = waiters;
+        this.retry = retry;
         this.reads = reads;
         this.self = self;
         this.metadata = metadata;
@@ -236,7 +243,7 @@ final class RequestForwarder {
         if (reply instanceof Reply.Err err
                 && err.code() == ErrorCode.NO_TOPIC
                 && hasTime(request)) {
-            waiting.add(ReplyMemory.release(request));
+            retryLater(ReplyMemory.release(request));
         } else {
             answer(request, reply);
         }
@@ -266,10 +273,19 @@ final class RequestForwarder {
     private void refuseOrWait(RoutedRequest request, Reply.Err err) {
         if (request.isRetriedAfter(err) && hasTime(request)) {
             RoutedRequest unreserved = ReplyMemory.release(request);
-            waiting.add(err.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
+            retryLater(err.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
         } else {
             request.answer().accept(err);
         }
+    }
+
+    /** A group's requests wait for its coordinator, which leads the topic of the group's state. */
+    private void retryLater(RoutedRequest request) {
+        String awaited =
+                request.command() instanceof GroupCommand command
+                        ? new GroupTopic(request.pin().foundTopicId(), command.group()).name()
+                        : request.command().topic();
+        waiters.retry(awaited, () -> retry.accept(request));
     }
 
     boolean hasTime(RoutedRequest request) {

@@ -20,6 +20,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -48,7 +49,6 @@ final class RequestHandlers {
     private final MetadataService metadata;
     private final TopicChanges changes;
     private final RequestForwarder forwarder;
-    private final WaitingRequests waiting = new WaitingRequests(this::run);
     private final Rollover rollover;
     private final LongTakes longTakes;
     private final LongPolls longPolls;
@@ -65,6 +65,7 @@ final class RequestHandlers {
             SharedCursors cursors,
             Rollover rollover,
             TopicChanges changes,
+            Waiters waiters,
             LongPolls longPolls,
             LeaderWatches watches,
             Groups groups,
@@ -81,7 +82,8 @@ final class RequestHandlers {
         this.rollover = rollover;
         this.restores =
                 new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
-        this.forwarder = new RequestForwarder(self, metadata, peers, reads, waiting, clockNanos);
+        this.forwarder =
+                new RequestForwarder(self, metadata, peers, reads, waiters, this::run, clockNanos);
 
         var places = new ReadHandlers(forwarder, metadata, store, reads, cursors);
         on(Command.Fetch.class, places::fetch);
@@ -255,11 +257,6 @@ final class RequestHandlers {
 
     private Consumer<Reply> to(RoutedRequest request) {
         return reply -> forwarder.answer(request, reply);
-    }
-
-    /** The requests that wait for a leader. */
-    WaitingRequests waiting() {
-        return waiting;
     }
 
     void run(RoutedRequest request) {

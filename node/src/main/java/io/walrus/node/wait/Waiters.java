@@ -54,8 +54,7 @@ public final class Waiters {
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Event, Map<String, NavigableMap<Long, Runnable>>> actions =
             new EnumMap<>(Event.class);
-    private final NavigableMap<Long, Runnable> abandonedChecks =
-            new ConcurrentSkipListMap<>();
+    private final NavigableMap<Long, Runnable> abandonedChecks = new ConcurrentSkipListMap<>();
     private final Queue<Waiter> retries = new ConcurrentLinkedQueue<>();
     private final Ticker retryTicker = new Ticker(this::retrySome);
     private final Ticker abandonedTicker;
@@ -203,7 +202,13 @@ public final class Waiters {
          */
         public synchronized Waiter whenAbandoned(BooleanSupplier isAbandoned) {
             if (!isCancelled) {
-                abandonedChecks.put(number, () -> { if (isAbandoned.getAsBoolean()) { wake(); } });
+                abandonedChecks.put(
+                        number,
+                        () -> {
+                            if (isAbandoned.getAsBoolean()) {
+                                wake();
+                            }
+                        });
                 abandonedTicker.request();
             }
             return this;

@@ -6,10 +6,10 @@ import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.routing.RecordReads;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.wait.Waiters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -259,25 +259,28 @@ final class Fetch {
 
     private void watch() {
         ClusterMetadata view = services.metadata().view();
-        Runnable watcher = this::wake;
+        Waiters.Waiter waiter = services.plane().waiters().add(this::wake);
+        unwatches.add(waiter::cancel);
         for (PartitionFetch fetch : fetches) {
             fetch.partitionIn(view)
-                    .map(
-                            partition ->
-                                    services.plane().recordReads().watch(partition.name(), watcher))
-                    .ifPresent(unwatches::add);
+                    .ifPresent(partition -> waiter.on(Waiters.Event.ENTRIES, partition.name()));
         }
     }
 
     /** Returns whether the next entry of every partition will wake the request. */
     private boolean watchLeaders() {
         ClusterMetadata view = services.metadata().view();
-        RecordReads records = services.plane().recordReads();
         boolean isWatched = true;
         for (PartitionFetch fetch : fetches) {
             isWatched &=
                     fetch.partitionIn(view)
-                            .map(partition -> records.watchLeader(partition, fetch.nextOffset()))
+                            .map(
+                                    partition ->
+                                            partition.lastSegment().leaderNode()
+                                                            == services.nodeId()
+                                                    || services.plane()
+                                                            .watches()
+                                                            .watch(partition, fetch.nextOffset()))
                             .orElse(false);
         }
         return isWatched;
