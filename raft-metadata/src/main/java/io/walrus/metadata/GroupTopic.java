@@ -18,12 +18,11 @@ public record GroupTopic(long topicId, String group) {
     /** The start of every such name. */
     public static final String PREFIX = "__group.";
 
-    private static final Pattern NAME = Pattern.compile("__group\\.(\\d{1,18})\\.(.+)");
+    static final Pattern NAME = Pattern.compile("__group\\.(\\d{1,18})\\.(.+)");
 
     /** Parses a topic name, and returns empty if it is not the name of a group's topic. */
     public static Optional<GroupTopic> of(String topic) {
-        // Asked for each request.
-        if (!topic.startsWith(PREFIX) || OffsetsTopic.isOne(topic)) {
+        if (!isOne(topic)) {
             return Optional.empty();
         }
         Matcher name = NAME.matcher(topic);
@@ -34,7 +33,7 @@ public record GroupTopic(long topicId, String group) {
 
     /** Returns whether the name is that of a topic that stores a group's state. */
     public static boolean isOne(String topic) {
-        return of(topic).isPresent();
+        return TopicKind.of(topic) == TopicKind.GROUP_STATE;
     }
 
     /** Returns the names of the topics that hold the state of a group, in order. */

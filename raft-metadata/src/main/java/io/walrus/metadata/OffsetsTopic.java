@@ -13,6 +13,6 @@ public final class OffsetsTopic {
 
     /** Returns whether the name is that of the topic or of one of its partitions. */
     public static boolean isOne(String topic) {
-        return topic.startsWith(NAME) && TopicName.topicOf(topic).equals(NAME);
+        return TopicKind.of(topic) == TopicKind.KAFKA_OFFSETS;
     }
 }

@@ -34,7 +34,8 @@ final class PartitionCommands {
     }
 
     private static Transition create(ClusterMetadata state, CreatePartitionedTopic command) {
-        if (!TopicName.isValid(command.topic()) || GroupTopic.isOne(command.topic())) {
+        if (!TopicName.isValid(command.topic())
+                || !TopicKind.of(command.topic()).mayHavePartitions()) {
             return TopicCommands.invalidName(state, command.topic());
         }
         if (state.topics().containsKey(command.topic())) {
@@ -59,7 +60,7 @@ final class PartitionCommands {
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
         }
-        if (topic.partition() > 0 || GroupTopic.isOne(topic.name())) {
+        if (topic.partition() > 0 || !topic.kind().mayHavePartitions()) {
             return TopicCommands.invalidName(state, topic.name());
         }
         if (topic.partitions() == command.from() + command.placements().size()) {

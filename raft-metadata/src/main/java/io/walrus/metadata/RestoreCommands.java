@@ -51,7 +51,7 @@ final class RestoreCommands {
                     .orElseGet(() -> Commands.unchanged(state));
         }
         for (String topic : command.topics()) {
-            if (!TopicName.isValid(topic) || GroupTopic.isOne(topic) || OffsetsTopic.isOne(topic)) {
+            if (!TopicName.isValid(topic) || TopicKind.of(topic).isInternal()) {
                 return TopicCommands.invalidName(state, topic);
             }
             if (state.topics().containsKey(topic)) {

@@ -319,11 +319,14 @@ public record TopicMetadata(
         return TopicName.partitionOf(name);
     }
 
-    /**
-     * Returns whether the cluster keeps its own state in this topic, which clients cannot write.
-     */
+    /** Returns what this topic stores. */
+    public TopicKind kind() {
+        return TopicKind.of(name);
+    }
+
+    /** Returns whether a coordinator keeps its state here; see {@link TopicKind#isInternal}. */
     public boolean isInternal() {
-        return GroupTopic.isOne(name) || OffsetsTopic.isOne(name);
+        return kind().isInternal();
     }
 
     /** Returns the oldest retained segment. */

@@ -57,7 +57,7 @@ public final class TopicName {
         if (name.length() > LENGTH_MAX && isValid(name)) {
             return FeatureLevel.RECORDS;
         }
-        return GroupTopic.isOne(name) ? FeatureLevel.GROUPS : FeatureLevel.FIRST;
+        return TopicKind.of(name).featureLevel();
     }
 
     private static boolean isAllowed(int c) {

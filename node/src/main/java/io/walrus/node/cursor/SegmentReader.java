@@ -3,13 +3,13 @@ package io.walrus.node.cursor;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -431,7 +431,7 @@ public final class SegmentReader {
 
     /** The command that gives up the missing segments of a partition, in quotes. */
     public static String acceptLoss(String partition) {
-        return partition.startsWith(GroupTopic.PREFIX)
+        return TopicKind.of(partition).isInternal()
                 ? "'walrus cluster accept-loss'"
                 : "'walrus cluster accept-loss %s'".formatted(TopicName.topicOf(partition));
     }

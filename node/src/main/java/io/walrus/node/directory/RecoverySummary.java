@@ -53,7 +53,7 @@ public final class RecoverySummary {
     }
 
     private void kept(int nodeId) {
-        long groups = last.topics().keySet().stream().filter(GroupTopic::isOne).count();
+        long groups = GroupTopic.allIn(last).count();
         int cursors = last.topics().values().stream().mapToInt(t -> t.namedCursors().size()).sum();
         lines.add(
                 "Node %d of cluster %s becomes a cluster of one."

@@ -4,6 +4,7 @@ import io.walrus.client.DeadLetter;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.TopicRecord;

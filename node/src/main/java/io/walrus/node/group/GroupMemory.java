@@ -1,5 +1,6 @@
 package io.walrus.node.group;
 
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;

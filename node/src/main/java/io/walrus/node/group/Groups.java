@@ -9,6 +9,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -344,7 +345,7 @@ public final class Groups {
             return;
         }
         for (String name : change.topics().get()) {
-            if (GroupTopic.isOne(name)) {
+            if (TopicKind.of(name) == TopicKind.GROUP_STATE) {
                 onChange(name);
             } else {
                 groupsByTopic.getOrDefault(name, Set.of()).forEach(this::onChange);

@@ -5,6 +5,7 @@ import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;

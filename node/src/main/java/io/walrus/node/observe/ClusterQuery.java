@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.group.ConcurrencyLimit;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;

@@ -7,7 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.node.group.ConcurrencyLimit;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;

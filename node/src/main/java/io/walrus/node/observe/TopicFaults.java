@@ -1,10 +1,10 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import java.util.Comparator;
@@ -31,7 +31,7 @@ final class TopicFaults {
 
     /** The example in a reason is a user's topic if there is one. */
     private static final Comparator<String> INTERNAL_LAST =
-            Comparator.<String, Boolean>comparing(name -> name.startsWith(GroupTopic.PREFIX))
+            Comparator.<String, Boolean>comparing(name -> TopicKind.of(name).isInternal())
                     .thenComparing(Comparator.naturalOrder());
 
     private final ChangedTopics changes = new ChangedTopics();
@@ -90,8 +90,8 @@ final class TopicFaults {
         if (!isWritable(topic.lastSegment(), view, nodes.writable())) {
             faults.put(HealthCode.NO_TOPIC_LEADER, topic.lastSegment());
         }
-        // A group needs its older segments only to load, and its coordinator reports that.
-        if (GroupTopic.isOne(topic.name())) {
+        // A coordinator needs the older segments only to load, and reports if it cannot.
+        if (topic.isInternal()) {
             return faults;
         }
         for (SegmentMetadata segment : topic.segments()) {

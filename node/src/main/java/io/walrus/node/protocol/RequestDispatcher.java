@@ -1,8 +1,7 @@
 package io.walrus.node.protocol;
 
 import io.vertx.core.Context;
-import io.walrus.metadata.GroupTopic;
-import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicKind;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.NodeReports;
@@ -178,19 +177,9 @@ final class RequestDispatcher {
         if (!(request instanceof Command command)) {
             return Optional.empty();
         }
-        if (!isPeer && isReserved(command)) {
+        if (!isPeer && command instanceof Command.OnTopic on && isReserved(on)) {
             return Optional.of(
-                    new Reply.Err(
-                            ErrorCode.BAD_TOPIC,
-                            "topics named __group.<number>.<name> are reserved for the state of groups; use the 'walrus group' commands, or GROUP and GROUPSET"));
-        }
-        if (!isPeer && changesOffsetsTopic(command)) {
-            return Optional.of(
-                    new Reply.Err(
-                            ErrorCode.BAD_TOPIC,
-                            "the topic "
-                                    + OffsetsTopic.NAME
-                                    + " is reserved for the committed offsets of Kafka consumer groups; choose another name"));
+                    new Reply.Err(ErrorCode.BAD_TOPIC, TopicKind.of(on.topic()).whyReserved()));
         }
         return command.verb().access() == Verb.Access.NODES && !isPeer
                 ? Optional.of(
@@ -201,18 +190,11 @@ final class RequestDispatcher {
     }
 
     /** Reading does no harm, and helps to find out what happened. */
-    private static boolean isReserved(Command command) {
-        return command instanceof Command.OnTopic on
+    private static boolean isReserved(Command.OnTopic command) {
+        TopicKind kind = TopicKind.of(command.topic());
+        return kind.isInternal()
                 && command.verb().effect() != Verb.Effect.NONE
-                && GroupTopic.isOne(on.topic());
-    }
-
-    /** Deleting it is allowed, because that is the only way out if one of its segments is lost. */
-    private static boolean changesOffsetsTopic(Command command) {
-        return command instanceof Command.OnTopic on
-                && OffsetsTopic.isOne(on.topic())
-                && command.verb().effect() != Verb.Effect.NONE
-                && command.verb() != Verb.DELETE;
+                && !(command.verb() == Verb.DELETE && kind.mayBeDeletedByClients());
     }
 
     private void begin(

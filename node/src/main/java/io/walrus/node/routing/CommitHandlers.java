@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
@@ -139,7 +140,7 @@ final class CommitHandlers {
             RoutedRequest request,
             IntFunction<CompletionStage<T>> here,
             Function<T, Reply> wording) {
-        if (!OffsetsTopic.isOne(own.name())) {
+        if (own.kind() != TopicKind.KAFKA_OFFSETS) {
             request.answer()
                     .accept(
                             new Reply.Err(

@@ -7,7 +7,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.group.Groups;
@@ -157,7 +157,7 @@ final class GroupHandlers {
         String letters = set.settings().deadLetters();
         if (letters.equals(topic.topicName())
                 || !Partition.of(letters).topic().equals(letters)
-                || OffsetsTopic.isOne(letters)) {
+                || TopicKind.of(letters).isInternal()) {
             request.answer()
                     .accept(
                             new Reply.Err(

@@ -250,13 +250,12 @@ public final class Losses {
         Optional<GroupTopic> group = GroupTopic.of(lost.topic().name());
         TopicMetadata partition = group.map(one -> byId.get(one.topicId())).orElse(lost.topic());
         SegmentMetadata segment = lost.segment();
-        String holds =
-                group.isPresent() ? "group" : partition.isInternal() ? "kafka_offsets" : "entries";
+
         var row =
                 new JsonObject()
                         .put("topic", partition.topicName())
                         .put("partition", partition.partition())
-                        .put("holds", holds)
+                        .put("holds", lost.topic().kind().label())
                         .put("segment", segment.number())
                         .put("remaining_replicas", new JsonArray(segment.holders(view)))
                         .put("given_up", segment.isGivenUp());

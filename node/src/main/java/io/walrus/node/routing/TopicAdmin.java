@@ -1,7 +1,6 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
@@ -11,6 +10,7 @@ import io.walrus.metadata.PartitionCommand.CreatePartitionedTopic;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
@@ -212,7 +212,7 @@ public final class TopicAdmin {
     /** Another node may just have created, grown or deleted the topic. */
     private CompletionStage<Result> afterCatchingUp(
             String topic, Supplier<CompletionStage<Result>> next) {
-        if (!TopicName.isValid(topic) || GroupTopic.isOne(topic)) {
+        if (!TopicName.isValid(topic) || !TopicKind.of(topic).mayHavePartitions()) {
             return done(
                     Result.failed(
                             new Reply.Err(

@@ -1,8 +1,7 @@
 package io.walrus.node.storage;
 
-import io.walrus.metadata.GroupTopic;
-import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicKind;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.storage.AppendOutcome.Unknown;
@@ -78,11 +77,7 @@ final class SegmentWriter {
     /** Of the next entry, and the last write that the engine took; used by the drain only. */
     private long nextOffset;
 
-    /**
-     * The writes that this segment takes whatever its limits are; used by the drain only. A group
-     * starts each segment with its whole state, and would never make progress if no change fit
-     * after that.
-     */
+    /** The writes that this segment takes whatever its limits are; used by the drain only. */
     private long exemptWrites;
 
     /** Used by the drain only. */
@@ -129,20 +124,10 @@ final class SegmentWriter {
         this.whenFull = whenFull;
         this.whenAcked = whenAcked;
         this.listeners = new Listeners(segment);
-        this.exemptWrites = exemptWritesOf(segment.topic().name());
+        this.exemptWrites = TopicKind.of(segment.topic().name()).writesBeyondLimits();
         this.nextOffset = wal.exists(stream) ? wal.endOffset(stream) : 0;
         this.written.set(nextOffset);
         this.acked.set(nextOffset);
-    }
-
-    /**
-     * The coordinator of Kafka groups rolls over its own segments, since each rollover moves it.
-     */
-    private static long exemptWritesOf(String topic) {
-        if (OffsetsTopic.isOne(topic)) {
-            return Long.MAX_VALUE;
-        }
-        return GroupTopic.isOne(topic) ? 2 : 0;
     }
 
     long epoch() {

@@ -1,9 +1,8 @@
 package io.walrus.node.kafka.api;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.protocol.Partition;
@@ -42,8 +41,7 @@ public final class KafkaTopics implements AutoCloseable {
     public static boolean isVisible(String name) {
         return TopicName.isLegal(name)
                 && !TopicName.hasPartition(name)
-                && !GroupTopic.isOne(name)
-                && !OffsetsTopic.isOne(name);
+                && !TopicKind.of(name).isInternal();
     }
 
     /** Returns a topic, which is also its partition 0. */

@@ -1,6 +1,5 @@
-package io.walrus.node.group;
+package io.walrus.node.task;
 
-import io.walrus.node.task.SerialTask;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
