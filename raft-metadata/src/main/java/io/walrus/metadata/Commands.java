@@ -35,6 +35,28 @@ final class Commands {
         if (RestoreCommands.createsReservedTopic(state, command)) {
             return RestoreCommands.refuseCreation(state);
         }
+        if (command instanceof MetadataCommand.OfNodes it) {
+            return onNodes(state, it);
+        }
+        if (command instanceof MetadataCommand.OfTopics it) {
+            return onTopics(state, it);
+        }
+        if (command instanceof MetadataCommand.OfCursors it) {
+            return onCursors(state, it);
+        }
+        if (command instanceof MetadataCommand.OfSegments it) {
+            return onSegments(state, it);
+        }
+        if (command instanceof RestoreCommand it) {
+            return onRestore(state, it);
+        }
+        if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
+            return unchanged(state);
+        }
+        throw unsupported(command);
+    }
+
+    private static Transition onNodes(ClusterMetadata state, MetadataCommand.OfNodes command) {
         if (command instanceof FoundCluster found) {
             return NodeCommands.found(state, found);
         }
@@ -56,20 +78,21 @@ final class Commands {
         if (command instanceof UndrainNode undrain) {
             return NodeCommands.undrain(state, undrain);
         }
+        if (command instanceof SetKafkaAddress set) {
+            return NodeCommands.setKafkaAddress(state, set);
+        }
+        if (command instanceof OperationsCommand.SetNodeTraits set) {
+            return NodeCommands.setTraits(state, set);
+        }
+        throw unsupported(command);
+    }
+
+    private static Transition onTopics(ClusterMetadata state, MetadataCommand.OfTopics command) {
         if (command instanceof CreateTopic create) {
             return TopicCommands.create(state, create);
         }
         if (command instanceof DeleteTopic delete) {
             return TopicCommands.delete(state, delete);
-        }
-        if (command instanceof CheckpointCursor checkpoint) {
-            return TopicCommands.checkpoint(state, checkpoint);
-        }
-        if (command instanceof CommitCursor commit) {
-            return TopicCommands.commit(state, commit);
-        }
-        if (command instanceof MoveCursor move) {
-            return TopicCommands.move(state, move);
         }
         if (command instanceof SetReads set) {
             return TopicCommands.setReads(state, set);
@@ -80,6 +103,30 @@ final class Commands {
         if (command instanceof SetRetention set) {
             return RetentionCommands.set(state, set);
         }
+        if (command instanceof PartitionCommand onPartitions) {
+            return PartitionCommands.apply(state, onPartitions);
+        }
+        throw unsupported(command);
+    }
+
+    private static Transition onCursors(ClusterMetadata state, MetadataCommand.OfCursors command) {
+        if (command instanceof CheckpointCursor checkpoint) {
+            return TopicCommands.checkpoint(state, checkpoint);
+        }
+        if (command instanceof CommitCursor commit) {
+            return TopicCommands.commit(state, commit);
+        }
+        if (command instanceof MoveCursor move) {
+            return TopicCommands.move(state, move);
+        }
+        if (command instanceof OperationsCommand.DeleteCursor delete) {
+            return TopicCommands.deleteCursor(state, delete);
+        }
+        throw unsupported(command);
+    }
+
+    private static Transition onSegments(
+            ClusterMetadata state, MetadataCommand.OfSegments command) {
         if (command instanceof RemoveSegments remove) {
             return RetentionCommands.remove(state, remove);
         }
@@ -113,25 +160,17 @@ final class Commands {
         if (command instanceof UseSegment use) {
             return SegmentCommands.use(state, use);
         }
-        if (command instanceof PartitionCommand onPartitions) {
-            return PartitionCommands.apply(state, onPartitions);
-        }
-        if (command instanceof SetKafkaAddress set) {
-            return NodeCommands.setKafkaAddress(state, set);
-        }
-        if (command instanceof OperationsCommand.SetNodeTraits set) {
-            return NodeCommands.setTraits(state, set);
-        }
-        if (command instanceof OperationsCommand.DeleteCursor delete) {
-            return TopicCommands.deleteCursor(state, delete);
-        }
+        throw unsupported(command);
+    }
+
+    private static Transition onRestore(ClusterMetadata state, RestoreCommand command) {
         if (command instanceof OperationsCommand.BeginRestore begin) {
             return RestoreCommands.begin(state, begin);
         }
-        if (command instanceof OperationsCommand.BeginTopicRestore begin) {
+        if (command instanceof RestoreCommand.BeginTopicRestore begin) {
             return RestoreCommands.begin(state, begin);
         }
-        if (command instanceof OperationsCommand.AbortRestore abort) {
+        if (command instanceof RestoreCommand.AbortRestore abort) {
             return RestoreCommands.abort(state, abort);
         }
         if (command instanceof OperationsCommand.StagePartition stage) {
@@ -140,10 +179,11 @@ final class Commands {
         if (command instanceof OperationsCommand.FinishRestore finish) {
             return RestoreCommands.finish(state, finish);
         }
-        if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
-            return unchanged(state);
-        }
-        throw new IllegalStateException("unsupported command: " + command.getClass());
+        throw unsupported(command);
+    }
+
+    private static IllegalStateException unsupported(MetadataCommand command) {
+        return new IllegalStateException("unsupported command: " + command.getClass());
     }
 
     static Transition changed(ClusterMetadata next) {

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param isSkipped whether the result is {@link Loss#SKIPPED} instead of {@link Loss#GIVEN_UP}
  */
 public record GiveUpSegment(SegmentId segment, long topicId, boolean isSkipped)
-        implements MetadataCommand.OfLaterLevels {
+        implements MetadataCommand.OfSegments {
 
     public GiveUpSegment {
         Objects.requireNonNull(segment, "segment");

@@ -9,8 +9,20 @@ import java.util.Optional;
  *
  * <p>Every command is idempotent. Commands do not read a clock or know which nodes are live; the
  * proposer chooses the nodes in advance.
+ *
+ * <p>Commands are grouped by subject: {@link OfNodes}, {@link OfTopics}, {@link OfCursors}, {@link
+ * OfSegments} and {@link RestoreCommand}.
  */
-public sealed interface MetadataCommand {
+public sealed interface MetadataCommand
+        permits MetadataCommand.OfNodes,
+                MetadataCommand.OfTopics,
+                MetadataCommand.OfCursors,
+                MetadataCommand.OfSegments,
+                MetadataCommand.UseFeatureLevel,
+                MetadataCommand.Barrier,
+                MetadataCommand.OfRecords,
+                MetadataCommand.OfLaterLevels,
+                RestoreCommand {
 
     /**
      * Returns the name of the only topic that this command can change, apart from that topic's
@@ -28,12 +40,50 @@ public sealed interface MetadataCommand {
         return FeatureLevel.FIRST;
     }
 
+    /** A change to the cluster's identity or to one of its nodes. */
+    sealed interface OfNodes extends MetadataCommand
+            permits FoundCluster,
+                    RegisterNode,
+                    RemoveNode,
+                    RetireNode,
+                    ExpelNode,
+                    DrainNode,
+                    UndrainNode,
+                    SetKafkaAddress,
+                    OperationsCommand.SetNodeTraits {}
+
+    /** A command that creates, deletes or configures a topic or its partitions. */
+    sealed interface OfTopics extends MetadataCommand
+            permits CreateTopic,
+                    DeleteTopic,
+                    SetReads,
+                    SetReplicas,
+                    SetRetention,
+                    PartitionCommand {}
+
+    /** A change to a topic's shared cursor or to a named one. */
+    sealed interface OfCursors extends MetadataCommand
+            permits CheckpointCursor, CommitCursor, MoveCursor, OperationsCommand.DeleteCursor {}
+
+    /** A change to the state or the replicas of a segment, or its removal. */
+    sealed interface OfSegments extends MetadataCommand
+            permits RollOver,
+                    BeginSeal,
+                    CompleteSeal,
+                    SealReplicated,
+                    SealWithSize,
+                    UseSegment,
+                    ChangeReplica,
+                    OperationsCommand.DropReplica,
+                    RestoreSegment,
+                    GiveUpSegment,
+                    RemoveSegments {}
+
     /**
      * Founds the cluster. This is the first command of the first node, and any repetition must name
      * the same cluster id.
      */
-    record FoundCluster(String clusterId, int replicationFactor, int ackQuorum)
-            implements MetadataCommand {
+    record FoundCluster(String clusterId, int replicationFactor, int ackQuorum) implements OfNodes {
         public FoundCluster {
             Objects.requireNonNull(clusterId, "clusterId");
             if (ackQuorum < 1 || ackQuorum > replicationFactor) {
@@ -58,7 +108,7 @@ public sealed interface MetadataCommand {
      * @param replacedStore the store that the node replaces, or empty; if another store holds the
      *     node id, the command is refused unless that store is named here
      */
-    record RegisterNode(NodeMetadata node, String replacedStore) implements MetadataCommand {
+    record RegisterNode(NodeMetadata node, String replacedStore) implements OfNodes {
         public RegisterNode {
             Objects.requireNonNull(node, "node");
             Objects.requireNonNull(replacedStore, "replacedStore");
@@ -75,7 +125,7 @@ public sealed interface MetadataCommand {
      * segment is lost and the cluster uses {@link FeatureLevel#SIZES}. The node's segments continue
      * to refer to it.
      */
-    record RemoveNode(int nodeId, String storeId) implements MetadataCommand {
+    record RemoveNode(int nodeId, String storeId) implements OfNodes {
         public RemoveNode {
             Objects.requireNonNull(storeId, "storeId");
         }
@@ -87,7 +137,7 @@ public sealed interface MetadataCommand {
      * cannot check this safely, because an entry could be acknowledged and its segment sealed after
      * the check.
      */
-    record RetireNode(int nodeId, String storeId) implements MetadataCommand {
+    record RetireNode(int nodeId, String storeId) implements OfNodes {
         public RetireNode {
             Objects.requireNonNull(storeId, "storeId");
         }
@@ -97,7 +147,7 @@ public sealed interface MetadataCommand {
      * Removes a node that is permanently down, unless it leads an open segment. At {@link
      * FeatureLevel#RECOVERY}, this and {@link RemoveNode} give up what only its store has.
      */
-    record ExpelNode(int nodeId, String storeId) implements MetadataCommand {
+    record ExpelNode(int nodeId, String storeId) implements OfNodes {
         public ExpelNode {
             Objects.requireNonNull(storeId, "storeId");
         }
@@ -108,21 +158,21 @@ public sealed interface MetadataCommand {
      * failover. The node keeps the segments that it leads until it hands them over. Any state that
      * includes this command also includes all earlier assignments.
      */
-    record DrainNode(int nodeId, String storeId, long boot) implements MetadataCommand {
+    record DrainNode(int nodeId, String storeId, long boot) implements OfNodes {
         public DrainNode {
             Objects.requireNonNull(storeId, "storeId");
         }
     }
 
     /** Allows segments to be assigned to this boot of a node again. */
-    record UndrainNode(int nodeId, String storeId, long boot) implements MetadataCommand {
+    record UndrainNode(int nodeId, String storeId, long boot) implements OfNodes {
         public UndrainNode {
             Objects.requireNonNull(storeId, "storeId");
         }
     }
 
     /** Creates a topic with its first segment. An existing topic is left unchanged. */
-    record CreateTopic(String name, Placement placement) implements MetadataCommand {
+    record CreateTopic(String name, Placement placement) implements OfTopics {
         public CreateTopic {
             Objects.requireNonNull(name, "name");
             Objects.requireNonNull(placement, "placement");
@@ -140,7 +190,7 @@ public sealed interface MetadataCommand {
     }
 
     /** Deletes a topic with all its partitions, provided that it still has the given id. */
-    record DeleteTopic(String name, long topicId) implements MetadataCommand {
+    record DeleteTopic(String name, long topicId) implements OfTopics {
         public DeleteTopic {
             Objects.requireNonNull(name, "name");
         }
@@ -170,7 +220,7 @@ public sealed interface MetadataCommand {
             long count,
             CursorPosition cursor,
             Placement next)
-            implements MetadataCommand {
+            implements OfSegments {
         @Override
         public int featureLevel() {
             return next.featureLevel();
@@ -200,7 +250,7 @@ public sealed interface MetadataCommand {
      *     segments have one replica; empty if {@link CompleteSeal} opens it
      */
     record BeginSeal(SegmentId segment, long epoch, Optional<Placement> next)
-            implements MetadataCommand {
+            implements OfSegments {
         @Override
         public int featureLevel() {
             return levelOf(next);
@@ -236,7 +286,7 @@ public sealed interface MetadataCommand {
             long count,
             CursorPosition cursor,
             Optional<Placement> next)
-            implements MetadataCommand {
+            implements OfSegments {
         @Override
         public int featureLevel() {
             return levelOf(next);
@@ -277,7 +327,7 @@ public sealed interface MetadataCommand {
             CursorPosition cursor,
             Optional<Placement> next,
             List<Replica> holders)
-            implements MetadataCommand {
+            implements OfSegments {
         public SealReplicated {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(storeId, "storeId");
@@ -303,7 +353,7 @@ public sealed interface MetadataCommand {
      * this, and the checkpoint never moves backwards.
      */
     record CheckpointCursor(SegmentId segment, long epoch, CursorPosition cursor)
-            implements MetadataCommand {
+            implements OfCursors {
         public CheckpointCursor {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(cursor, "cursor");
@@ -320,7 +370,7 @@ public sealed interface MetadataCommand {
      * Committing the current position changes nothing.
      */
     record CommitCursor(String topic, long topicId, String name, CursorPosition place)
-            implements MetadataCommand {
+            implements OfCursors {
         public CommitCursor {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(name, "name");
@@ -339,7 +389,7 @@ public sealed interface MetadataCommand {
      */
     record MoveCursor(
             String topic, long topicId, String name, CursorPosition from, CursorPosition to)
-            implements MetadataCommand {
+            implements OfCursors {
         public MoveCursor {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(name, "name");
@@ -357,7 +407,7 @@ public sealed interface MetadataCommand {
      * Sets the read rule of a topic's shared cursor, provided that the topic still has the given
      * id.
      */
-    record SetReads(String topic, long topicId, ReadRule rule) implements MetadataCommand {
+    record SetReads(String topic, long topicId, ReadRule rule) implements OfTopics {
         public SetReads {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(rule, "rule");
@@ -378,7 +428,7 @@ public sealed interface MetadataCommand {
      * @param replicas 1 to {@value ClusterMetadata#REPLICAS_MAX}, or 0 to make a topic use the
      *     cluster default
      */
-    record SetReplicas(String topic, long topicId, int replicas) implements MetadataCommand {
+    record SetReplicas(String topic, long topicId, int replicas) implements OfTopics {
         public SetReplicas {
             Objects.requireNonNull(topic, "topic");
             Commands.requireReplicas(replicas);
@@ -405,7 +455,7 @@ public sealed interface MetadataCommand {
      * @param holds true to add the replica, false to remove it
      */
     record ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds)
-            implements MetadataCommand {
+            implements OfSegments {
         public ChangeReplica {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
@@ -426,8 +476,7 @@ public sealed interface MetadataCommand {
      * A store has found all entries of a sealed segment in its log, as after a restore from a
      * backup. Unlike {@link ChangeReplica}, it needs no other store that has them.
      */
-    record RestoreSegment(SegmentId segment, long topicId, Replica replica)
-            implements MetadataCommand {
+    record RestoreSegment(SegmentId segment, long topicId, Replica replica) implements OfSegments {
         public RestoreSegment {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
@@ -452,7 +501,7 @@ public sealed interface MetadataCommand {
      * @param rule the rule, or empty to make a topic use the cluster default
      */
     record SetRetention(String topic, long topicId, Optional<RetentionRule> rule)
-            implements MetadataCommand {
+            implements OfTopics {
         public SetRetention {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(rule, "rule");
@@ -479,7 +528,7 @@ public sealed interface MetadataCommand {
      * @param rule the retention rule on which the removal is based
      */
     record RemoveSegments(String topic, long topicId, int before, RetentionRule rule)
-            implements MetadataCommand {
+            implements OfSegments {
         public RemoveSegments {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(rule, "rule");
@@ -504,7 +553,7 @@ public sealed interface MetadataCommand {
      *     segment}
      */
     record SealWithSize(MetadataCommand seal, SegmentId segment, SegmentSize size)
-            implements MetadataCommand {
+            implements OfSegments {
 
         public SealWithSize {
             Objects.requireNonNull(seal, "seal");
@@ -561,9 +610,8 @@ public sealed interface MetadataCommand {
         }
     }
 
-    /** A command that requires {@link FeatureLevel#BATCHES} or a later level. */
-    sealed interface OfLaterLevels extends MetadataCommand
-            permits UseSegment, GiveUpSegment, OperationsCommand {}
+    /** Remains only because it is part of the released API. Use the type of the subject instead. */
+    sealed interface OfLaterLevels extends MetadataCommand permits UseSegment, OperationsCommand {}
 
     /**
      * The leader and the replicas of a new segment.

@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A command that requires {@link FeatureLevel#OPERATIONS}, unless it states a higher level. */
+/**
+ * Holds commands whose names are part of the released API. Each also has the type of its subject,
+ * which is where a new command belongs. They require {@link FeatureLevel#OPERATIONS}, unless they
+ * state a higher level.
+ */
 public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels {
     @Override
     default int featureLevel() {
@@ -16,7 +20,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
      * given store and boot. The traits survive restarts.
      */
     record SetNodeTraits(int nodeId, String storeId, long boot, NodeTraits traits)
-            implements OperationsCommand {
+            implements OperationsCommand, MetadataCommand.OfNodes {
         public SetNodeTraits {
             Objects.requireNonNull(storeId, "storeId");
             Objects.requireNonNull(traits, "traits");
@@ -29,7 +33,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
      * Concurrent drops therefore never take a segment below its target.
      */
     record DropReplica(SegmentId segment, long topicId, Replica replica, List<Replica> kept)
-            implements OperationsCommand {
+            implements OperationsCommand, MetadataCommand.OfSegments {
         public DropReplica {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
@@ -43,7 +47,8 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
     }
 
     /** Deletes a named cursor of the partition with the given id, if there is such a cursor. */
-    record DeleteCursor(String topic, long topicId, String name) implements OperationsCommand {
+    record DeleteCursor(String topic, long topicId, String name)
+            implements OperationsCommand, MetadataCommand.OfCursors {
         public DeleteCursor {
             Objects.requireNonNull(topic, "topic");
             Objects.requireNonNull(name, "name");
@@ -69,7 +74,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
             long epochFloor,
             int replicationFactor,
             RetentionRule retention)
-            implements OperationsCommand {
+            implements OperationsCommand, RestoreCommand {
         private static final long NUMBER_MAX = 1L << 58;
 
         public BeginRestore {
@@ -89,48 +94,13 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
     }
 
     /**
-     * Begins a {@link PendingRestore} in a cluster that stays in use, and reserves the names and
-     * new ids. The command is refused if one of the topics exists, or another restore is pending.
-     *
-     * @param partitions the number of partitions, including those with the state of groups
-     */
-    record BeginTopicRestore(String backupId, List<String> topics, int partitions)
-            implements OperationsCommand {
-        public BeginTopicRestore {
-            Objects.requireNonNull(backupId, "backupId");
-            topics = List.copyOf(topics);
-            if (topics.isEmpty() || partitions < topics.size()) {
-                throw new IllegalArgumentException(
-                        "a restore must have a topic, and a partition for each, got %d topics and %d partitions"
-                                .formatted(topics.size(), partitions));
-            }
-        }
-
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.RECOVERY;
-        }
-    }
-
-    /** Abandons the pending restore of that backup, if any. The nodes then delete its entries. */
-    record AbortRestore(String backupId) implements OperationsCommand {
-        public AbortRestore {
-            Objects.requireNonNull(backupId, "backupId");
-        }
-
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.RECOVERY;
-        }
-    }
-
-    /**
      * Adds a partition to the pending restore, or replaces it. Segments that were staged before the
      * partition's first one are kept, so a long partition can be staged in several steps.
      *
      * @param partition its sealed segments must be stored already, and its last one must be open
      */
-    record StagePartition(String backupId, TopicMetadata partition) implements OperationsCommand {
+    record StagePartition(String backupId, TopicMetadata partition)
+            implements OperationsCommand, RestoreCommand {
         public StagePartition {
             Objects.requireNonNull(backupId, "backupId");
             Objects.requireNonNull(partition, "partition");
@@ -152,7 +122,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
      *     more are lost, as happens when nodes are replaced during the restore
      */
     record FinishRestore(String backupId, int partitions, int lostSegments)
-            implements OperationsCommand {
+            implements OperationsCommand, RestoreCommand {
         public FinishRestore {
             Objects.requireNonNull(backupId, "backupId");
         }

@@ -10,7 +10,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** A change to a topic's partitions or settings. All require {@link FeatureLevel#RECORDS}. */
-public sealed interface PartitionCommand extends MetadataCommand.OfRecords {
+public sealed interface PartitionCommand
+        extends MetadataCommand.OfRecords, MetadataCommand.OfTopics {
 
     /** Returns the name of the topic, or the stored name of one partition. */
     String topic();

@@ -2,11 +2,11 @@ package io.walrus.metadata;
 
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.Placement;
-import io.walrus.metadata.OperationsCommand.AbortRestore;
 import io.walrus.metadata.OperationsCommand.BeginRestore;
-import io.walrus.metadata.OperationsCommand.BeginTopicRestore;
 import io.walrus.metadata.OperationsCommand.FinishRestore;
 import io.walrus.metadata.OperationsCommand.StagePartition;
+import io.walrus.metadata.RestoreCommand.AbortRestore;
+import io.walrus.metadata.RestoreCommand.BeginTopicRestore;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -8,7 +8,7 @@ import java.util.Optional;
  * the node is registered with the given store and boot. The address survives restarts.
  */
 public record SetKafkaAddress(int nodeId, String storeId, long boot, Optional<KafkaAddress> address)
-        implements MetadataCommand.OfRecords {
+        implements MetadataCommand.OfRecords, MetadataCommand.OfNodes {
 
     public SetKafkaAddress {
         Objects.requireNonNull(storeId, "storeId");

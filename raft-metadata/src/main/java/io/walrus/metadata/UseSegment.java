@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param segment the open segment
  * @param epoch the segment's epoch, which does not change
  */
-public record UseSegment(SegmentId segment, long epoch) implements MetadataCommand.OfLaterLevels {
+public record UseSegment(SegmentId segment, long epoch)
+        implements MetadataCommand.OfLaterLevels, MetadataCommand.OfSegments {
 
     public UseSegment {
         Objects.requireNonNull(segment, "segment");

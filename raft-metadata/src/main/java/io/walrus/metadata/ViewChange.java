@@ -34,7 +34,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
                 || next.draining() != before.draining()
                 || next.traits() != before.traits()
                 || command instanceof MetadataCommand.SetReplicas
-                || command instanceof OperationsCommand.AbortRestore
+                || command instanceof RestoreCommand.AbortRestore
                 || command instanceof OperationsCommand.FinishRestore) {
             return whole(next);
         }

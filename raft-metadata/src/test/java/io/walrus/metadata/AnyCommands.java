@@ -98,8 +98,8 @@ public final class AnyCommands {
                         new OperationsCommand.BeginRestore("b", 90, 2, 1, RetentionRule.EVERYTHING),
                         new OperationsCommand.StagePartition(
                                 "b", OperationsCommandsTest.partition("a", 1, 1)),
-                        new OperationsCommand.BeginTopicRestore("t", List.of("a"), 1),
-                        new OperationsCommand.AbortRestore("t"),
+                        new RestoreCommand.BeginTopicRestore("t", List.of("a"), 1),
+                        new RestoreCommand.AbortRestore("t"),
                         new OperationsCommand.FinishRestore("b", 1, 0));
         Arbitrary<MetadataCommand> giveUp =
                 Combinators.combine(segments(), topicIds, Arbitraries.of(true, false))

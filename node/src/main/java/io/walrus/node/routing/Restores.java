@@ -10,6 +10,7 @@ import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.RestoredSegments;
@@ -87,7 +88,7 @@ final class Restores {
             checkLimit("the backup has", partitions);
             return begin(request, command);
         }
-        if (command instanceof OperationsCommand.BeginTopicRestore) {
+        if (command instanceof RestoreCommand.BeginTopicRestore) {
             checkLimit(
                     "the cluster would have", (long) metadata.view().topics().size() + partitions);
         }
@@ -125,11 +126,11 @@ final class Restores {
                         PartitionSnapshot.rule(cluster.getString("retention")));
             }
             case "begin-topics" ->
-                    new OperationsCommand.BeginTopicRestore(
+                    new RestoreCommand.BeginTopicRestore(
                             backupId,
                             step.getJsonArray("topics").stream().map(String.class::cast).toList(),
                             step.getInteger("partitions"));
-            case "abort" -> new OperationsCommand.AbortRestore(backupId);
+            case "abort" -> new RestoreCommand.AbortRestore(backupId);
             case "stage" -> {
                 JsonObject snapshot = step.getJsonObject("snapshot");
                 Placement next =

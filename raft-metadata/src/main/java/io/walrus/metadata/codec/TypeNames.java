@@ -14,6 +14,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
@@ -41,9 +42,9 @@ final class TypeNames {
                 name = "stage-partition"),
         @JsonSubTypes.Type(value = OperationsCommand.FinishRestore.class, name = "finish-restore"),
         @JsonSubTypes.Type(
-                value = OperationsCommand.BeginTopicRestore.class,
+                value = RestoreCommand.BeginTopicRestore.class,
                 name = "begin-topic-restore"),
-        @JsonSubTypes.Type(value = OperationsCommand.AbortRestore.class, name = "abort-restore"),
+        @JsonSubTypes.Type(value = RestoreCommand.AbortRestore.class, name = "abort-restore"),
         @JsonSubTypes.Type(value = MetadataCommand.FoundCluster.class, name = "found-cluster"),
         @JsonSubTypes.Type(value = MetadataCommand.RegisterNode.class, name = "register-node"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveNode.class, name = "remove-node"),
