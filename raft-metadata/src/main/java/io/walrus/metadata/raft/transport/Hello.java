@@ -5,6 +5,7 @@ import io.walrus.metadata.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -58,7 +59,7 @@ public record Hello(
 
     static Hello from(
             Side side, Self self, String ownChallenge, String theirChallenge, String secret) {
-        String challenge = ownChallenge + self.more();
+        String challenge = ownChallenge + self.fields();
         String proof = prove(side, self, challenge, theirChallenge, secret);
         return new Hello(
                 self.clusterId(),
@@ -81,17 +82,17 @@ public record Hello(
 
     /** Where the speaker can be called. */
     public String address() {
-        return more("at").orElse(raftAddress);
+        return first("at").orElse(raftAddress);
     }
 
     /** What the speaker's directory held when it started; empty if it does not say. */
     public Optional<Origin> origin() {
-        return more("origin").map(Origin::parse);
+        return first("origin").map(Origin::parse);
     }
 
     /** The speaker's finding that this run of a store is an old copy, if it has made one. */
     public Optional<Outdated> findingAbout(String store, long boot) {
-        return all("outdated")
+        return values("outdated").stream()
                 .map(Outdated::parse)
                 .filter(found -> found.storeId().equals(store) && found.boot() == boot)
                 .findFirst();
@@ -99,28 +100,27 @@ public record Hello(
 
     private long number(String key, long otherwise) {
         try {
-            return more(key).map(Long::parseLong).orElse(otherwise);
+            return first(key).map(Long::parseLong).orElse(otherwise);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException("expected a number for " + key, e);
         }
     }
 
-    /** This runs for every request, so it does not split the whole challenge. */
-    private Optional<String> more(String key) {
-        int at = challenge.indexOf(";" + key + "=");
-        if (at < 0) {
-            return Optional.empty();
-        }
-        int end = challenge.indexOf(';', at + 1);
-        return Optional.of(
-                challenge.substring(at + key.length() + 2, end < 0 ? challenge.length() : end));
+    private Optional<String> first(String key) {
+        List<String> values = values(key);
+        return values.isEmpty() ? Optional.empty() : Optional.of(values.get(0));
     }
 
-    private Stream<String> all(String key) {
-        return Arrays.stream(challenge.split(";"))
-                .skip(1)
-                .filter(said -> said.startsWith(key + "="))
-                .map(said -> said.substring(key.length() + 1));
+    /** This runs for every request, so it does not split the whole challenge. */
+    private List<String> values(String key) {
+        String prefix = ";" + key + "=";
+        var values = new ArrayList<String>(1);
+        for (int at = challenge.indexOf(prefix); at >= 0; at = challenge.indexOf(prefix, at + 1)) {
+            int end = challenge.indexOf(';', at + 1);
+            values.add(
+                    challenge.substring(at + prefix.length(), end < 0 ? challenge.length() : end));
+        }
+        return values;
     }
 
     /**
@@ -255,16 +255,16 @@ public record Hello(
             this(clusterId, nodeId, storeId, raftAddress, raftAddress, 0, FeatureLevel.FIRST);
         }
 
-        private String more() {
+        private String fields() {
             if (featureLevel == FeatureLevel.FIRST) {
                 return "";
             }
-            StringBuilder more =
+            StringBuilder fields =
                     new StringBuilder(
                             ";level=" + featureLevel + ";boot=" + boot + ";at=" + address);
-            origin.ifPresent(known -> more.append(";origin=").append(known.text()));
-            findings.forEach(found -> more.append(";outdated=").append(found.text()));
-            return more.toString();
+            origin.ifPresent(known -> fields.append(";origin=").append(known.text()));
+            findings.forEach(found -> fields.append(";outdated=").append(found.text()));
+            return fields.toString();
         }
     }
 }
