@@ -9,7 +9,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The granter's memory: until when each node may believe that it holds its lease.
+ * The granter's memory: when each node was last heard, and until when it may believe that it holds
+ * its lease.
  *
  * <p>Not thread-safe: one thread, the metadata leader's. Pure arithmetic: times come in as
  * arguments. A new leader does not know what earlier ones granted, so every node it finds counts as
@@ -18,20 +19,23 @@ import java.util.TreeSet;
 public final class LeaseTable {
     private final LeaseTerms terms;
     private final Map<Integer, Long> expiryNanosByNode = new HashMap<>();
-    private final Map<Integer, Long> heardUntilNanosByNode = new HashMap<>();
+    private final Map<Integer, Long> heardNanosByNode = new HashMap<>();
     private final Set<Integer> fenced = new HashSet<>();
+    private long tookOverNanos;
     private long earlierGrantNanos;
 
     public LeaseTable(LeaseTerms terms, long tookOverNanos) {
         this.terms = terms;
+        this.tookOverNanos = tookOverNanos;
         this.earlierGrantNanos = tookOverNanos;
     }
 
     /** Forgets everything and starts over, as a leader that has just taken over. */
     public void takeOver(long nowNanos) {
         expiryNanosByNode.clear();
-        heardUntilNanosByNode.clear();
+        heardNanosByNode.clear();
         fenced.clear();
+        tookOverNanos = nowNanos;
         earlierGrantNanos = nowNanos;
     }
 
@@ -59,14 +63,25 @@ public final class LeaseTable {
 
     /** A heartbeat of the node was received at that time, whether or not it will be granted. */
     public void heard(int nodeId, long receivedNanos) {
-        heardUntilNanosByNode.put(nodeId, terms.granterExpiryNanos(receivedNanos));
+        heardNanosByNode.put(nodeId, receivedNanos);
+    }
+
+    /** Returns whether the node has sent this leader a heartbeat. */
+    public boolean wasHeard(int nodeId) {
+        return heardNanosByNode.containsKey(nodeId);
+    }
+
+    /** Returns the time of the node's last heartbeat to this leader, or else of the takeover. */
+    public long heardNanos(int nodeId) {
+        return heardNanosByNode.getOrDefault(nodeId, tookOverNanos);
     }
 
     /** Whether the node has neither a lease nor sent a heartbeat for as long as a lease lasts. */
     public boolean isSilent(int nodeId, long nowNanos) {
         return !mayHold(nodeId, nowNanos)
-                && LeaseTerms.isReached(
-                        heardUntilNanosByNode.getOrDefault(nodeId, nowNanos), nowNanos);
+                && (!wasHeard(nodeId)
+                        || LeaseTerms.isReached(
+                                terms.granterExpiryNanos(heardNanos(nodeId)), nowNanos));
     }
 
     /** Whether the node may still believe that it holds its lease. */

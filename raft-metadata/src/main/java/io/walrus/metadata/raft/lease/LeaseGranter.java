@@ -75,14 +75,12 @@ public final class LeaseGranter {
     private final LeaseTable leases;
     private final Function<MetadataCommand, CompletableFuture<Outcome>> propose;
     private final TreeMap<Integer, Long> lastIndexByNode = new TreeMap<>();
-    private final Map<Integer, Long> heardNanos = new HashMap<>();
     private final Map<String, Long> claimedNanos = new HashMap<>();
     private final Takeovers takeovers;
 
     private List<Waiting> waiting = new ArrayList<>();
     private Future<?> gathering = CompletableFuture.completedFuture(null);
     private long servedTerm = -1;
-    private long servedSinceNanos;
     private long confirmation;
     private boolean confirming;
     private boolean isRaisingLevel;
@@ -153,7 +151,6 @@ public final class LeaseGranter {
             reply.accept(refused("store " + heartbeat.storeId() + " is not registered"));
             return;
         }
-        heardNanos.put(heartbeat.nodeId(), receivedNanos);
         leases.heard(heartbeat.nodeId(), receivedNanos);
         waiting.add(new Waiting(heartbeat, receivedNanos, reply));
         SortedSet<Integer> holders = leases.live(published.view().nodes().keySet(), receivedNanos);
@@ -292,7 +289,7 @@ public final class LeaseGranter {
         if (!mayHold(node.id())) {
             return Optional.empty();
         }
-        long together = heardNanos.getOrDefault(node.id(), sinceNanos) - sinceNanos;
+        long together = leases.heardNanos(node.id()) - sinceNanos;
         return Optional.of(
                 together > TOGETHER_NANOS_MAX
                         ? copy(node, "is alive at " + where)
@@ -319,12 +316,12 @@ public final class LeaseGranter {
 
     /** Returns the time since the node's last heartbeat to this leader, or since the election. */
     public long silenceNanos(int nodeId) {
-        return clock.getAsLong() - heardNanos.getOrDefault(nodeId, servedSinceNanos);
+        return clock.getAsLong() - leases.heardNanos(nodeId);
     }
 
     /** Returns whether the node has sent this leader a heartbeat within the last few periods. */
     public boolean isResponsive(int nodeId) {
-        return heardNanos.containsKey(nodeId) && silenceNanos(nodeId) <= pauseNanos;
+        return leases.wasHeard(nodeId) && silenceNanos(nodeId) <= pauseNanos;
     }
 
     /** Whether this node leads, and its state shows all that was agreed on before. */
@@ -337,13 +334,11 @@ public final class LeaseGranter {
             // A new leader knows of no lease: all may hold one, counted from now, until it hears
             // that the last one was granted earlier.
             servedTerm = term;
-            servedSinceNanos = clock.getAsLong();
             graceTicks = GRACE_TICKS;
             takeovers.beginTerm(clock.getAsLong());
             earlier.begin(term, raftNode.beginTerm(term), leases::earlierLeadersEnded);
             features.newTerm();
             lastIndexByNode.clear();
-            heardNanos.clear();
             claimedNanos.clear();
         }
         return true;
