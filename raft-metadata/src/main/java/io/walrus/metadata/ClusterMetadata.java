@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.pcollections.PSortedMap;
@@ -343,158 +344,67 @@ public record ClusterMetadata(
     }
 
     private ClusterMetadata withNextVersion(int level) {
-        return new ClusterMetadata(
-                clusterId,
-                version + 1,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                level,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(
+                draft -> {
+                    draft.version = version + 1;
+                    draft.featureLevel = level;
+                });
     }
 
     ClusterMetadata founded(MetadataCommand.FoundCluster by) {
-        return new ClusterMetadata(
-                by.clusterId(),
-                version,
-                by.replicationFactor(),
-                by.ackQuorum(),
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(
+                draft -> {
+                    draft.clusterId = by.clusterId();
+                    draft.replicationFactor = by.replicationFactor();
+                    draft.ackQuorum = by.ackQuorum();
+                });
     }
 
     ClusterMetadata withReplicationFactor(int replicas) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicas,
-                replicas / 2 + 1,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(
+                draft -> {
+                    draft.replicationFactor = replicas;
+                    draft.ackQuorum = replicas / 2 + 1;
+                });
     }
 
     ClusterMetadata withRetention(RetentionRule rule) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                rule,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(draft -> draft.retention = rule);
     }
 
     ClusterMetadata withNodes(
             SortedMap<Integer, NodeMetadata> newNodes, SortedSet<Integer> newDraining) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                newNodes,
-                newDraining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(
+                draft -> {
+                    draft.nodes = newNodes;
+                    draft.draining = newDraining;
+                });
     }
 
     ClusterMetadata withKafkaAddress(int nodeId, Optional<KafkaAddress> address) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                address.isPresent()
-                        ? with(kafkaAddresses, nodeId, address.get())
-                        : without(kafkaAddresses, nodeId),
-                traits,
-                restore);
+        return edited(
+                draft ->
+                        draft.kafkaAddresses =
+                                address.isPresent()
+                                        ? with(kafkaAddresses, nodeId, address.get())
+                                        : without(kafkaAddresses, nodeId));
     }
 
     ClusterMetadata withTraits(int nodeId, NodeTraits next) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                next.equals(NodeTraits.NONE) ? without(traits, nodeId) : with(traits, nodeId, next),
-                restore);
+        return edited(
+                draft ->
+                        draft.traits =
+                                next.equals(NodeTraits.NONE)
+                                        ? without(traits, nodeId)
+                                        : with(traits, nodeId, next));
     }
 
     ClusterMetadata withRestore(Optional<PendingRestore> next, long newVersion) {
-        return new ClusterMetadata(
-                clusterId,
-                newVersion,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                next);
+        return edited(
+                draft -> {
+                    draft.version = newVersion;
+                    draft.restore = next;
+                });
     }
 
     /** Applies a change to every partition of the topic that the given one belongs to. */
@@ -512,40 +422,59 @@ public record ClusterMetadata(
 
     ClusterMetadata withTopics(
             SortedMap<String, TopicMetadata> newTopics, int newInitialLeader, long newEpochFloor) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                newInitialLeader,
-                newEpochFloor,
-                nodes,
-                draining,
-                newTopics,
-                proposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(
+                draft -> {
+                    draft.lastInitialLeader = newInitialLeader;
+                    draft.epochFloor = newEpochFloor;
+                    draft.topics = newTopics;
+                });
     }
 
     private ClusterMetadata withProposals(SortedMap<Integer, ProposalHistory> newProposals) {
-        return new ClusterMetadata(
-                clusterId,
-                version,
-                replicationFactor,
-                ackQuorum,
-                lastInitialLeader,
-                epochFloor,
-                nodes,
-                draining,
-                topics,
-                newProposals,
-                featureLevel,
-                retention,
-                kafkaAddresses,
-                traits,
-                restore);
+        return edited(draft -> draft.proposals = newProposals);
+    }
+
+    private ClusterMetadata edited(Consumer<Draft> change) {
+        var draft = new Draft();
+        change.accept(draft);
+        return draft.build();
+    }
+
+    /** A mutable copy, so that each change names only the fields that it sets. */
+    private final class Draft {
+        String clusterId = ClusterMetadata.this.clusterId;
+        long version = ClusterMetadata.this.version;
+        int replicationFactor = ClusterMetadata.this.replicationFactor;
+        int ackQuorum = ClusterMetadata.this.ackQuorum;
+        int lastInitialLeader = ClusterMetadata.this.lastInitialLeader;
+        long epochFloor = ClusterMetadata.this.epochFloor;
+        SortedMap<Integer, NodeMetadata> nodes = ClusterMetadata.this.nodes;
+        SortedSet<Integer> draining = ClusterMetadata.this.draining;
+        SortedMap<String, TopicMetadata> topics = ClusterMetadata.this.topics;
+        SortedMap<Integer, ProposalHistory> proposals = ClusterMetadata.this.proposals;
+        int featureLevel = ClusterMetadata.this.featureLevel;
+        RetentionRule retention = ClusterMetadata.this.retention;
+        SortedMap<Integer, KafkaAddress> kafkaAddresses = ClusterMetadata.this.kafkaAddresses;
+        SortedMap<Integer, NodeTraits> traits = ClusterMetadata.this.traits;
+        Optional<PendingRestore> restore = ClusterMetadata.this.restore;
+
+        ClusterMetadata build() {
+            return new ClusterMetadata(
+                    clusterId,
+                    version,
+                    replicationFactor,
+                    ackQuorum,
+                    lastInitialLeader,
+                    epochFloor,
+                    nodes,
+                    draining,
+                    topics,
+                    proposals,
+                    featureLevel,
+                    retention,
+                    kafkaAddresses,
+                    traits,
+                    restore);
+        }
     }
 }

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The metadata of one partition of a topic. All partitions of a topic have the same read rule,
@@ -115,37 +116,11 @@ public record TopicMetadata(
     }
 
     TopicMetadata withSegments(List<SegmentMetadata> next) {
-        return new TopicMetadata(
-                name,
-                id,
-                next,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.segments = next);
     }
 
     TopicMetadata withCursor(CursorPosition next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                next,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.cursor = next);
     }
 
     TopicMetadata withNamedCursor(String cursorName, CursorPosition next) {
@@ -153,139 +128,35 @@ public record TopicMetadata(
     }
 
     TopicMetadata withNamedCursors(SortedMap<String, CursorPosition> cursors) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                cursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.namedCursors = cursors);
     }
 
     TopicMetadata withReads(ReadRule next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                next,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.reads = next);
     }
 
     TopicMetadata withReplicas(int next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                next,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.replicas = next);
     }
 
     TopicMetadata withRetention(Optional<RetentionRule> next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                next,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.retention = next);
     }
 
     TopicMetadata withPartitions(int next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                next,
-                settings,
-                trim,
-                producers);
+        return edited(draft -> draft.partitions = next);
     }
 
     TopicMetadata withSettings(SortedMap<String, String> next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                next,
-                trim,
-                producers);
+        return edited(draft -> draft.settings = next);
     }
 
     TopicMetadata withTrim(TrimPoint next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                Optional.of(next),
-                producers);
+        return edited(draft -> draft.trim = Optional.of(next));
     }
 
     TopicMetadata withProducers(ProducerCheckpoint next) {
-        return new TopicMetadata(
-                name,
-                id,
-                segments,
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                removedCounts,
-                partitions,
-                settings,
-                trim,
-                Optional.of(next));
+        return edited(draft -> draft.producers = Optional.of(next));
     }
 
     /** Without the segments before that one, which are sealed. */
@@ -293,20 +164,12 @@ public record TopicMetadata(
         int removed = number - firstSegment().number();
         List<Long> counts = new ArrayList<>(removedCounts);
         segments.subList(0, removed).forEach(segment -> counts.add(segment.count().getAsLong()));
-        return new TopicMetadata(
-                name,
-                id,
-                segments.subList(removed, segments.size()),
-                cursor,
-                namedCursors,
-                reads,
-                replicas,
-                retention,
-                counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size()),
-                partitions,
-                settings,
-                trim,
-                producers);
+        return edited(
+                draft -> {
+                    draft.segments = segments.subList(removed, segments.size());
+                    draft.removedCounts =
+                            counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size());
+                });
     }
 
     /** Returns the name of the topic that this partition belongs to. */
@@ -481,5 +344,45 @@ public record TopicMetadata(
             end = segmentEnd.getAsLong();
         }
         return end;
+    }
+
+    private TopicMetadata edited(Consumer<Draft> change) {
+        var draft = new Draft();
+        change.accept(draft);
+        return draft.build();
+    }
+
+    /** A mutable copy, so that each change names only the fields that it sets. */
+    private final class Draft {
+        String name = TopicMetadata.this.name;
+        long id = TopicMetadata.this.id;
+        List<SegmentMetadata> segments = TopicMetadata.this.segments;
+        CursorPosition cursor = TopicMetadata.this.cursor;
+        SortedMap<String, CursorPosition> namedCursors = TopicMetadata.this.namedCursors;
+        ReadRule reads = TopicMetadata.this.reads;
+        int replicas = TopicMetadata.this.replicas;
+        Optional<RetentionRule> retention = TopicMetadata.this.retention;
+        List<Long> removedCounts = TopicMetadata.this.removedCounts;
+        int partitions = TopicMetadata.this.partitions;
+        SortedMap<String, String> settings = TopicMetadata.this.settings;
+        Optional<TrimPoint> trim = TopicMetadata.this.trim;
+        Optional<ProducerCheckpoint> producers = TopicMetadata.this.producers;
+
+        TopicMetadata build() {
+            return new TopicMetadata(
+                    name,
+                    id,
+                    segments,
+                    cursor,
+                    namedCursors,
+                    reads,
+                    replicas,
+                    retention,
+                    removedCounts,
+                    partitions,
+                    settings,
+                    trim,
+                    producers);
+        }
     }
 }
