@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -294,6 +295,7 @@ public final class NodeReports {
         hello.put("frame_bytes_max", server.frameBytesMax());
         hello.put("frame_margin_bytes", server.frameMarginBytes());
         hello.put("record_bytes_max", server.recordBytesMax());
+        hello.put("records", view.get().featureLevel() >= FeatureLevel.RECORDS);
         hello.put("auth", wantsToken);
         ArrayNode verbs = hello.putArray("verbs");
         server.verbs().forEach(verbs::add);
