@@ -204,25 +204,8 @@ final class RestoreCommands {
         long raise = Math.max(0, state.epochFloor() + 1 - partition.firstSegment().epoch());
         return partition.withSegments(
                 partition.segments().stream()
-                        .map(one -> withEpoch(one, one.epoch() + raise))
+                        .map(one -> one.withEpoch(one.epoch() + raise))
                         .toList());
-    }
-
-    private static SegmentMetadata withEpoch(SegmentMetadata segment, long epoch) {
-        return new SegmentMetadata(
-                segment.number(),
-                segment.baseOffset(),
-                segment.state(),
-                epoch,
-                segment.leaderNode(),
-                segment.leaderStore(),
-                segment.leaderBoot(),
-                segment.replicas(),
-                segment.count(),
-                segment.stores(),
-                segment.size(),
-                segment.isUnused(),
-                segment.loss());
     }
 
     /** Nodes may have restarted or left since the open segment was staged. */

@@ -1,10 +1,13 @@
 package io.walrus.metadata;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -235,6 +238,18 @@ public record SegmentMetadata(
                 .stream().filter(node -> isHeldBy(node, view)).toList();
     }
 
+    /** Returns those of the {@linkplain #holders holders} that are among the given live nodes. */
+    public List<Integer> liveHolders(ClusterMetadata view, Set<Integer> live) {
+        // Reports call this for every segment of the cluster, so it makes one pass.
+        var found = new ArrayList<Integer>(replicas.size());
+        for (Integer node : replicas) {
+            if (live.contains(node) && isHeldBy(node, view)) {
+                found.add(node);
+            }
+        }
+        return found;
+    }
+
     private boolean isHeldBy(int nodeId, ClusterMetadata view) {
         NodeMetadata node = view.nodes().get(nodeId);
         return node != null && isAt(nodeId, node.storeId());
@@ -360,38 +375,25 @@ public record SegmentMetadata(
     }
 
     SegmentMetadata sealing(long newEpoch) {
-        return new SegmentMetadata(
-                number,
-                baseOffset,
-                SegmentState.SEALING,
-                newEpoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                replicas,
-                OptionalLong.empty(),
-                stores,
-                Optional.empty(),
-                false,
-                loss);
+        return edited(
+                draft -> {
+                    draft.state = SegmentState.SEALING;
+                    draft.epoch = newEpoch;
+                    draft.count = OptionalLong.empty();
+                    draft.size = Optional.empty();
+                    draft.isUnused = false;
+                });
     }
 
     /** Sealed, with the stores that have all its entries. */
     SegmentMetadata sealed(long exactCount, List<Replica> holders) {
-        return new SegmentMetadata(
-                        number,
-                        baseOffset,
-                        SegmentState.SEALED,
-                        epoch,
-                        leaderNode,
-                        leaderStore,
-                        leaderBoot,
-                        replicas,
-                        OptionalLong.of(exactCount),
-                        stores,
-                        Optional.empty(),
-                        false,
-                        loss)
+        return edited(
+                        draft -> {
+                            draft.state = SegmentState.SEALED;
+                            draft.count = OptionalLong.of(exactCount);
+                            draft.size = Optional.empty();
+                            draft.isUnused = false;
+                        })
                 .heldBy(holders);
     }
 
@@ -400,20 +402,13 @@ public record SegmentMetadata(
         if (holders.isEmpty()) {
             return this;
         }
-        return new SegmentMetadata(
-                number,
-                baseOffset,
-                state,
-                epoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                holders.stream().map(Replica::node).toList(),
-                count,
-                holders.stream().map(Replica::storeId).toList(),
-                size,
-                false,
-                isGivenUp() ? Loss.NONE : loss);
+        return edited(
+                draft -> {
+                    draft.replicas = holders.stream().map(Replica::node).toList();
+                    draft.stores = holders.stream().map(Replica::storeId).toList();
+                    draft.isUnused = false;
+                    draft.loss = isGivenUp() ? Loss.NONE : loss;
+                });
     }
 
     /** Returns the replicas with their stores. */
@@ -426,54 +421,23 @@ public record SegmentMetadata(
     }
 
     SegmentMetadata startingAt(OptionalLong newBaseOffset) {
-        return new SegmentMetadata(
-                number,
-                newBaseOffset,
-                state,
-                epoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                replicas,
-                count,
-                stores,
-                size,
-                isUnused,
-                loss);
+        return edited(draft -> draft.baseOffset = newBaseOffset);
+    }
+
+    SegmentMetadata withEpoch(long newEpoch) {
+        return edited(draft -> draft.epoch = newEpoch);
     }
 
     SegmentMetadata withUnused(boolean unused) {
-        return new SegmentMetadata(
-                number,
-                baseOffset,
-                state,
-                epoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                replicas,
-                count,
-                stores,
-                size,
-                unused,
-                loss);
+        return edited(draft -> draft.isUnused = unused);
     }
 
     SegmentMetadata withSize(SegmentSize measured) {
-        return new SegmentMetadata(
-                number,
-                baseOffset,
-                state,
-                epoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                replicas,
-                count,
-                stores,
-                Optional.of(measured),
-                false,
-                loss);
+        return edited(
+                draft -> {
+                    draft.size = Optional.of(measured);
+                    draft.isUnused = false;
+                });
     }
 
     /**
@@ -488,19 +452,51 @@ public record SegmentMetadata(
             throw new IllegalArgumentException(
                     "only a sealed segment can be given up, got " + state);
         }
-        return new SegmentMetadata(
-                number,
-                baseOffset,
-                state,
-                epoch,
-                leaderNode,
-                leaderStore,
-                leaderBoot,
-                isWhole ? List.of(NOWHERE.node()) : replicas,
-                count,
-                isWhole ? List.of(NOWHERE.storeId()) : stores,
-                size,
-                isUnused,
-                accepted);
+        return edited(
+                draft -> {
+                    draft.replicas = isWhole ? List.of(NOWHERE.node()) : replicas;
+                    draft.stores = isWhole ? List.of(NOWHERE.storeId()) : stores;
+                    draft.loss = accepted;
+                });
+    }
+
+    private SegmentMetadata edited(Consumer<Draft> change) {
+        var draft = new Draft();
+        change.accept(draft);
+        return draft.build();
+    }
+
+    /** A mutable copy, so that each change names only the fields that it sets. */
+    private final class Draft {
+        int number = SegmentMetadata.this.number;
+        OptionalLong baseOffset = SegmentMetadata.this.baseOffset;
+        SegmentState state = SegmentMetadata.this.state;
+        long epoch = SegmentMetadata.this.epoch;
+        int leaderNode = SegmentMetadata.this.leaderNode;
+        String leaderStore = SegmentMetadata.this.leaderStore;
+        long leaderBoot = SegmentMetadata.this.leaderBoot;
+        List<Integer> replicas = SegmentMetadata.this.replicas;
+        OptionalLong count = SegmentMetadata.this.count;
+        List<String> stores = SegmentMetadata.this.stores;
+        Optional<SegmentSize> size = SegmentMetadata.this.size;
+        boolean isUnused = SegmentMetadata.this.isUnused;
+        Loss loss = SegmentMetadata.this.loss;
+
+        SegmentMetadata build() {
+            return new SegmentMetadata(
+                    number,
+                    baseOffset,
+                    state,
+                    epoch,
+                    leaderNode,
+                    leaderStore,
+                    leaderBoot,
+                    replicas,
+                    count,
+                    stores,
+                    size,
+                    isUnused,
+                    loss);
+        }
     }
 }

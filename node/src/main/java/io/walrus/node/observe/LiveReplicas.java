@@ -1,7 +1,6 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -18,7 +17,7 @@ final class LiveReplicas {
 
     private final ClusterMetadata view;
     private final BiFunction<TopicMetadata, SegmentMetadata, List<Integer>> followers;
-    private final List<NodeMetadata> live;
+    private final Set<Integer> live;
 
     LiveReplicas(ClusterMetadata view, NodeStatus status) {
         this(view, status.liveNodes(), status::lagging);
@@ -33,7 +32,7 @@ final class LiveReplicas {
             BiFunction<TopicMetadata, SegmentMetadata, List<Integer>> followers) {
         this.followers = followers;
         this.view = view;
-        this.live = liveNodes.stream().flatMap(node -> view.node(node).stream()).toList();
+        this.live = liveNodes;
     }
 
     /** How many replicas the segment lacks. */
@@ -47,8 +46,8 @@ final class LiveReplicas {
             return 0;
         }
         int held = 0;
-        for (NodeMetadata node : live) {
-            held += segment.isAt(node.id(), node.storeId()) && !lagging.contains(node.id()) ? 1 : 0;
+        for (int node : segment.liveHolders(view, live)) {
+            held += lagging.contains(node) ? 0 : 1;
         }
         return Math.max(0, view.replicasOf(topic) - held);
     }

@@ -122,8 +122,7 @@ final class TopicFaults {
         return last.state() == SegmentState.OPEN
                 && writable.contains(last.leaderNode())
                 && !last.isLeaderLost(view)
-                && last.holders(view).stream().filter(writable::contains).count()
-                        >= last.ackQuorum();
+                && last.liveHolders(view, writable).size() >= last.ackQuorum();
     }
 
     /** A seal needs answers from enough replicas, or from all that are still members. */

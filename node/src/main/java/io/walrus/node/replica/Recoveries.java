@@ -118,9 +118,7 @@ final class Recoveries {
     }
 
     private boolean hasLiveQuorum(ClusterMetadata view, SegmentMetadata segment) {
-        Set<Integer> live = liveNodes.get();
-        return segment.holders(view).stream().filter(live::contains).count()
-                >= segment.answersNeeded();
+        return segment.liveHolders(view, liveNodes.get()).size() >= segment.answersNeeded();
     }
 
     private synchronized void enqueue(

@@ -174,7 +174,7 @@ public final class ReplicaMonitor {
         if (hasNoQuorum) {
             giveUp(segment, Set.of(), "too few of its replicas are still members");
         } else if (stalledNanos > STALL_NANOS
-                && liveHolders(view, known, live) < known.ackQuorum()
+                && known.liveHolders(view, live).size() < known.ackQuorum()
                 && live.size() > 1) {
             giveUp(segment, Set.of(), "too few of its replicas are live");
         } else if (!wasPaused
@@ -241,7 +241,8 @@ public final class ReplicaMonitor {
     private boolean hasTooFew(
             ClusterMetadata view, Set<Integer> live, TopicMetadata topic, SegmentMetadata open) {
         return self.opened(open)
-                && liveHolders(view, open, live) < Math.min(view.replicasOf(topic), live.size());
+                && open.liveHolders(view, live).size()
+                        < Math.min(view.replicasOf(topic), live.size());
     }
 
     private boolean hasTooFew(StoredSegment segment) {
@@ -273,11 +274,6 @@ public final class ReplicaMonitor {
                 each.remove();
             }
         }
-    }
-
-    private static long liveHolders(
-            ClusterMetadata view, SegmentMetadata segment, Set<Integer> live) {
-        return segment.holders(view).stream().filter(live::contains).count();
     }
 
     /**

@@ -145,7 +145,7 @@ final class SegmentMoves {
                         true,
                         BATCH_MAX,
                         (topic, segment) -> {
-                            List<Integer> holders = liveHolders(view, segment, live);
+                            List<Integer> holders = segment.liveHolders(view, live);
                             if (holders.size() <= view.replicasOf(topic)
                                     || !isResponsible(view, topic, segment, live)) {
                                 return Optional.empty();
@@ -158,8 +158,7 @@ final class SegmentMoves {
                         dropExtra(
                                 choice,
                                 SegmentBalance.without(
-                                        liveHolders(view, choice.segment(), live),
-                                        choice.loser())));
+                                        choice.segment().liveHolders(view, live), choice.loser())));
     }
 
     /** The replica that goes may be the only intact one, so one of the others is read first. */
@@ -327,15 +326,10 @@ final class SegmentMoves {
     /** One holder acts for each segment, so that the nodes share the work without repeating it. */
     private boolean isResponsible(
             ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment, Set<Integer> live) {
-        List<Integer> holders = liveHolders(view, segment, live);
+        List<Integer> holders = segment.liveHolders(view, live);
         return !holders.isEmpty()
                 && holders.get(Math.floorMod(topic.id() + segment.number(), holders.size()))
                         == self.nodeId();
-    }
-
-    private static List<Integer> liveHolders(
-            ClusterMetadata view, SegmentMetadata segment, Set<Integer> live) {
-        return segment.holders(view).stream().filter(live::contains).toList();
     }
 
     /**

@@ -180,7 +180,7 @@ public final class Rollover {
     boolean needsOtherReplicas(SegmentMetadata segment) {
         Set<Integer> live = liveNodes.get();
         return live.size() >= segment.ackQuorum()
-                && segment.replicas().stream().filter(live::contains).count() < segment.ackQuorum();
+                && segment.liveHolders(metadata.view(), live).size() < segment.ackQuorum();
     }
 
     /** Queues a rollover that no client is waiting for. */

@@ -5,7 +5,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaServices;
-import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Applies {@code min.insync.replicas} where it asks for more than every append needs anyway. */
@@ -24,8 +23,7 @@ final class InSyncReplicas {
         ClusterMetadata view = services.metadata().view();
         long needed =
                 Math.min(configured, Math.min(view.replicasOf(partition), view.nodes().size()));
-        Set<Integer> live = services.liveNodes().get();
-        long inSync = segment.replicas().stream().filter(live::contains).count();
+        int inSync = segment.liveHolders(view, services.liveNodes().get()).size();
         if (needed > segment.ackQuorum() && inSync < needed) {
             throw Errors.NOT_ENOUGH_REPLICAS.exception(
                     "the topic's min.insync.replicas requires %d live replicas, found %d; nothing was stored"
