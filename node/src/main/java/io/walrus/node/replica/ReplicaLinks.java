@@ -9,7 +9,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -38,14 +37,8 @@ final class ReplicaLinks {
     private final Scheduler scheduler;
     private final Sender ordered;
     private final Sender unordered;
-    private final RetriedRequests retried;
-    private final Map<Integer, AtomicInteger> inFlight = new ConcurrentHashMap<>();
+    private final Map<Integer, OutageQueue> outages = new ConcurrentHashMap<>();
     private BiConsumer<PinnedCommand, Consumer<Reply>> here;
-
-    /** By node, so that a node that is down is logged once and not for each of its segments. */
-    private final Map<Integer, FailureLog> unanswered = new ConcurrentHashMap<>();
-
-    private final SilentFollowers silent;
 
     ReplicaLinks(
             int self,
@@ -58,8 +51,6 @@ final class ReplicaLinks {
         this.scheduler = scheduler;
         this.ordered = ordered;
         this.unordered = unordered;
-        this.retried = new RetriedRequests(scheduler);
-        this.silent = new SilentFollowers(this);
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
@@ -72,7 +63,7 @@ final class ReplicaLinks {
      * identifies the topic, because epochs keep rising when a topic is deleted and created again.
      */
     Future<Reply> replicate(int node, Command.OnTopic command) {
-        AtomicInteger count = inFlightTo(node);
+        AtomicInteger count = outageQueue(node).writesInFlight;
         count.incrementAndGet();
         return to(node, command, ordered).andThen(ended -> count.decrementAndGet());
     }
@@ -92,32 +83,33 @@ final class ReplicaLinks {
         return unlessRefused(node, answer.future());
     }
 
-    /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link RetriedRequests}. */
+    /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link OutageQueue}. */
     CompletionStage<Reply> askUntil(
             int node,
             StoredSegment segment,
             Command.OnTopic command,
             BooleanSupplier isOver,
             Consumer<Throwable> failed) {
-        return retried.run(node, () -> ask(node, segment, command), isOver, failed);
+        return outageQueue(node).repeat(() -> ask(node, segment, command), isOver, failed);
     }
 
     /** Whether the last request to that node got no reply. */
     boolean isSilent(int node) {
-        return unanswered.containsKey(node);
+        return outageQueue(node).isSilent();
     }
 
-    SilentFollowers silentFollowers() {
-        return silent;
+    OutageQueue outageQueue(int node) {
+        OutageQueue known = outages.get(node);
+        return known != null
+                ? known
+                : outages.computeIfAbsent(
+                        node,
+                        first -> new OutageQueue(node, scheduler, segment -> ping(node, segment)));
     }
 
-    /** The number of calls of {@link #replicate} that the node has not answered yet. */
-    int inFlight(int node) {
-        return inFlightTo(node).get();
-    }
-
-    private AtomicInteger inFlightTo(int node) {
-        return inFlight.computeIfAbsent(node, first -> new AtomicInteger());
+    /** Every release with replicas answers this read. */
+    private CompletionStage<Reply> ping(int node, StoredSegment segment) {
+        return ask(node, segment, new Command.Raw(segment.topic().name(), segment.number(), 0, 1));
     }
 
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
@@ -153,23 +145,21 @@ final class ReplicaLinks {
 
     private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
         Optional<NodeMetadata> member = metadata.view().node(node);
-        if (member.isEmpty()) {
-            return Future.failedFuture("the node is not a member of the cluster");
-        }
-        return sender.send(member.get(), command).andThen(answer -> note(node, answer));
+        Future<Reply> sent =
+                member.isPresent()
+                        ? sender.send(member.get(), command)
+                        : Future.failedFuture("the node is not a member of the cluster");
+        return sent.andThen(answer -> note(node, answer));
     }
 
     private void note(int node, AsyncResult<Reply> answer) {
-        if (answer.failed()) {
-            unanswered
-                    .computeIfAbsent(node, id -> new FailureLog(() -> "replication to node " + id))
-                    .failed(String.valueOf(answer.cause().getMessage()));
-        } else if (!unanswered.isEmpty()) {
-            FailureLog outage = unanswered.remove(node);
-            if (outage != null) {
-                outage.succeeded();
-                scheduler.schedule(0, () -> retried.resume(node));
-            }
+        if (answer.succeeded()) {
+            outageQueue(node).answered();
+        } else {
+            Throwable cause = answer.cause();
+            outageQueue(node)
+                    .unanswered(
+                            new NoReplyException(node, cause), String.valueOf(cause.getMessage()));
         }
     }
 

@@ -184,7 +184,7 @@ final class ReplicaSet implements ReplicaFeed {
         senders.forEach(
                 (replica, sender) -> {
                     sender.close();
-                    links.silentFollowers().forget(replica.node(), segment);
+                    links.outageQueue(replica.node()).forget(segment);
                 });
     }
 
@@ -214,7 +214,7 @@ final class ReplicaSet implements ReplicaFeed {
 
         @Override
         public boolean awaitNode(Runnable task) {
-            return links.silentFollowers().await(node, segment, task);
+            return links.outageQueue(node).await(segment, task);
         }
     }
 }

@@ -98,17 +98,14 @@ final class ManySegmentsTest {
     void segmentsThatWaitForASilentNodeShareOneProbe() {
         var resumed = new ArrayList<Integer>();
         StoredSegment first = new StoredTopic("t0", 1).segment(1);
-        assertThat(links.silentFollowers().await(2, first, () -> resumed.add(-1))).isFalse();
+        assertThat(links.outageQueue(2).await(first, () -> resumed.add(-1))).isFalse();
         links.replicate(2, new Command.StoreCursor("t0", 1, 1, 1, 1));
         failAll();
         for (int number : IntStream.range(0, 100).toArray()) {
-            links.silentFollowers()
-                    .await(
-                            2,
-                            new StoredTopic("t" + number, 1).segment(1),
-                            () -> resumed.add(number));
+            links.outageQueue(2)
+                    .await(new StoredTopic("t" + number, 1).segment(1), () -> resumed.add(number));
         }
-        links.silentFollowers().forget(2, first);
+        links.outageQueue(2).forget(first);
         for (int round = 0; round < 10; round++) {
             failAll();
             scheduler.advance(200);
@@ -123,29 +120,61 @@ final class ManySegmentsTest {
     }
 
     @Test
+    void requestsAndSegmentsShareOneProbeAndResumeTogether() {
+        List<CompletableFuture<Reply>> replies = copyAll(10, new AtomicBoolean());
+        failAll();
+        var isResumed = new AtomicBoolean();
+        links.outageQueue(2)
+                .await(new StoredTopic("open", 1).segment(1), () -> isResumed.set(true));
+        for (int round = 0; round < 10; round++) {
+            failAll();
+            scheduler.advance(200);
+            assertThat(sent).hasSize(1);
+        }
+        assertThat(isResumed).isFalse();
+
+        while (!sent.isEmpty()) {
+            sent.remove(0).reply().complete(Reply.ok());
+        }
+        scheduler.advance(100);
+
+        assertThat(replies).allMatch(reply -> Reply.ok().equals(reply.getNow(null)));
+        assertThat(isResumed).isTrue();
+        assertThat(scheduler.isIdle()).isTrue();
+    }
+
+    @Test
+    void requestIsSentAtOnceIfNothingHasWaitedForTheSilentNode() {
+        links.replicate(2, new Command.StoreCursor("t0", 1, 1, 1, 1));
+        failAll();
+
+        copyAll(1, new AtomicBoolean());
+
+        assertThat(sent).hasSize(1);
+    }
+
+    @Test
     void returningNodeIsNotFloodedBySegmentsThatWaitedForIt() {
         var request = new Command.StoreCursor("t0", 1, 1, 1, 1);
         links.replicate(2, request);
         failAll();
-        for (int number = 0; number < 3 * SilentFollowers.IN_FLIGHT_MAX; number++) {
-            links.silentFollowers()
+        for (int number = 0; number < 3 * OutageQueue.IN_FLIGHT_MAX; number++) {
+            links.outageQueue(2)
                     .await(
-                            2,
                             new StoredTopic("t" + number, 1).segment(1),
                             () -> links.replicate(2, request));
         }
-        scheduler.advance(1);
+        scheduler.advance(50);
         sent.remove(0).reply().complete(Reply.ok());
         scheduler.advance(100);
-        assertThat(sent)
-                .hasSizeBetween(SilentFollowers.IN_FLIGHT_MAX, 2 * SilentFollowers.IN_FLIGHT_MAX);
+        assertThat(sent).hasSizeBetween(OutageQueue.IN_FLIGHT_MAX, 2 * OutageQueue.IN_FLIGHT_MAX);
 
         int answered = 0;
         for (; !sent.isEmpty(); answered++) {
             sent.remove(0).reply().complete(Reply.ok());
             scheduler.advance(1);
         }
-        assertThat(answered).isEqualTo(3 * SilentFollowers.IN_FLIGHT_MAX);
+        assertThat(answered).isEqualTo(3 * OutageQueue.IN_FLIGHT_MAX);
     }
 
     @Test
