@@ -53,7 +53,9 @@ public enum RefusalCode {
     /** The command is too large, or too many proposals are pending. */
     TOO_MUCH(true),
     /** The settings would exceed the limits of {@link TopicSettings}. */
-    TOO_MANY_SETTINGS(false);
+    TOO_MANY_SETTINGS(false),
+    /** The command needs a higher {@link FeatureLevel}, which an operator must enable first. */
+    UPGRADE_REQUIRED(false);
 
     private final boolean retryable;
 

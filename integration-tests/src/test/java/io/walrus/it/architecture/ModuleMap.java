@@ -61,17 +61,18 @@ final class ModuleMap {
             node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
             node.wait               : node.task node.peer metadata protocol
-            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor
+            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor node.upgrade
+            node.upgrade            : node.task node.segment metadata protocol
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol
+            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol node.upgrade
             node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership
-            node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor
+            node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor node.upgrade
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
-            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group
+            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade
             node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol
             node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
             node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi
@@ -81,9 +82,9 @@ final class ModuleMap {
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
-            node.membership         : metadata metadata.lease metadata.raft node.routing protocol
+            node.membership         : metadata metadata.lease metadata.raft node.routing protocol node.upgrade
             node.security           : node node.access node.observe node.tls text
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring

@@ -15,6 +15,7 @@ final class Cluster {
     final Setup setup;
     final Network network;
     final Consensus consensus;
+    final LevelChanges levels;
     final List<Machine> machines = new ArrayList<>();
 
     Cluster(Timeline time, Setup setup) {
@@ -26,6 +27,7 @@ final class Cluster {
         this.setup = setup;
         this.network = new Network(time, setup.nodes());
         this.consensus = new Consensus(time, network, replicas);
+        this.levels = new LevelChanges(this);
     }
 
     void start() {

@@ -50,6 +50,7 @@ final class Consensus {
     private final List<Proposal> uncommitted = new ArrayList<>();
     private final SortedMap<Integer, Member> running = new TreeMap<>();
     private Consumer<MetadataCommand> whenApplied = command -> {};
+    private Consumer<MetadataCommand> whenLevelRises = command -> {};
     private @Nullable Term term;
     private long electionMillis;
     private int levelMax = FeatureLevel.NEWEST;
@@ -67,7 +68,7 @@ final class Consensus {
         tick();
     }
 
-    /** Moves the cluster to a feature level, as its leader does when it has many topics. */
+    /** Moves the cluster to a feature level without a proposal, as if it had been founded there. */
     void useFeatureLevel(int level) {
         ClusterMetadata next = state().apply(new MetadataCommand.UseFeatureLevel(level)).next();
         log.put(next.version(), ViewChange.whole(next));
@@ -112,6 +113,13 @@ final class Consensus {
     /** Adds a listener for the commands that succeed. */
     void whenApplied(Consumer<MetadataCommand> listener) {
         whenApplied = whenApplied.andThen(listener);
+    }
+
+    /**
+     * Sets the listener for the proposals that raise the feature level, even if they are refused.
+     */
+    void whenLevelRises(Consumer<MetadataCommand> listener) {
+        whenLevelRises = listener;
     }
 
     void add(Member member) {
@@ -242,6 +250,9 @@ final class Consensus {
         ViewChange change = ViewChange.of(state(), proposal.command(), done.next());
         ReplicaChecks.moveKeepsReplicas(state(), proposal.command(), done.next())
                 .ifPresent(time::fail);
+        if (done.next().featureLevel() > state().featureLevel()) {
+            whenLevelRises.accept(proposal.command());
+        }
         log.put(done.next().version(), change);
         time.note(
                 () ->

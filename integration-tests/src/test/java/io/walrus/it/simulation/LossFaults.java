@@ -81,7 +81,7 @@ final class LossFaults {
         Node node = time.oneOf(cluster.serving());
         Losses losses = node.plane().router().losses();
         String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
-        await(losses.beforeRemoval(machine.id, true));
+
         Outcome outcome =
                 await(node.member().propose(new MetadataCommand.ExpelNode(machine.id, store)));
         assertThat(outcome.isApplied()).as("%s", outcome).isTrue();

@@ -36,9 +36,7 @@ final class LossSimulationTest {
 
     private static void run(Timeline time, Script script) {
         Clients clients = script.clients;
-        if (time.chance(0.5)) {
-            script.cluster.consensus.useFeatureLevel(FeatureLevel.BATCHES);
-        }
+        script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
         List<Jobs> topics = List.of(new Jobs(clients, "single", 1), new Jobs(clients, "triple", 3));
         var faults = new LossFaults(clients);
         for (int left = time.between(1, 3); left > 0; left--) {

@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ReadRule;
 import io.walrus.node.observe.HealthCheck;
 import io.walrus.node.peer.PeerLinks;
@@ -14,8 +15,10 @@ import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.SimulatedWal;
@@ -174,10 +177,14 @@ final class Node {
                         cluster.setup.monitorMillis(),
                         1_000,
                         ReadRule.AT_MOST_ONCE);
+        if (machine.balance().needsOperations()) {
+            cluster.levels.expect(FeatureLevel.OPERATIONS);
+            Upgrades.requireForPlacement(member, process);
+        }
         plane =
                 new DataPlaneWiring(
                         member.holder,
-                        member,
+                        Upgrades.guard(member),
                         store,
                         peers,
                         gate,
@@ -205,6 +212,9 @@ final class Node {
         if (command instanceof Command.Health) {
             health().answerPeer(answer);
             return;
+        }
+        if (command instanceof GroupCommand.Move) {
+            cluster.levels.expect(FeatureLevel.OPERATIONS);
         }
         Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {

@@ -57,6 +57,7 @@ final class RebalancingSimulationTest {
                 5,
                 clients -> {
                     Cluster cluster = clients.cluster;
+                    cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
                     grow(cluster, 10);
                     write(clients, 50, 4);
                     // Some receivers die between recording their copy and dropping the old one.
@@ -113,6 +114,12 @@ final class RebalancingSimulationTest {
                             .allMatch(segment -> segment.size().isEmpty());
 
                     grow(cluster, 4);
+                    time.runFor(20_000);
+                    assertThat(stored(cluster)).doesNotContainKey(4);
+                    assertThat(node(cluster, 4).plane().rebalancing().waitingFor())
+                            .contains("walrus cluster upgrade");
+
+                    cluster.levels.upgrade(FeatureLevel.NEWEST);
                     settle(cluster);
 
                     assertThat(stored(cluster).values())
@@ -140,7 +147,7 @@ final class RebalancingSimulationTest {
                     assertThat(cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.OPERATIONS);
                     assertThat(node(cluster, 4).plane().rebalancing().waitingFor())
-                            .contains("--rebalance-rate");
+                            .contains("walrus cluster upgrade");
                 });
     }
 
@@ -163,7 +170,7 @@ final class RebalancingSimulationTest {
                     assertThat(cluster.consensus.state().featureLevel())
                             .isEqualTo(FeatureLevel.FIRST);
                     assertThat(node(cluster, 2).plane().rebalancing().waitingFor())
-                            .contains("--rebalance-rate");
+                            .contains("walrus cluster upgrade");
                 });
     }
 
@@ -176,6 +183,7 @@ final class RebalancingSimulationTest {
                 clients -> {
                     Cluster cluster = clients.cluster;
                     grow(cluster, 4);
+                    cluster.levels.upgrade(FeatureLevel.NEWEST);
                     write(clients, 4, 3);
                     cluster.machine(4).kill();
                     time.runFor(310_000);
@@ -199,6 +207,7 @@ final class RebalancingSimulationTest {
                 clients -> {
                     Cluster cluster = clients.cluster;
                     grow(cluster, 4);
+                    cluster.levels.upgrade(FeatureLevel.NEWEST);
                     cluster.machine(2).setCapacity(1 << 10);
                     time.runFor(3_000);
                     write(clients, 4, 3);
@@ -213,13 +222,13 @@ final class RebalancingSimulationTest {
     }
 
     @Test
-    void fullDiskDoesNotRaiseTheLevelWhereEveryNodeIsNeeded() {
+    void fullDiskDoesNotRaiseTheLevel() {
         run(
-                3,
+                4,
                 Setup.Rebalancing.DEFAULT,
                 0,
                 clients -> {
-                    grow(clients.cluster, 3);
+                    grow(clients.cluster, 4);
                     clients.cluster.machine(2).setCapacity(1 << 10);
                     time.runFor(5_000);
 

@@ -251,13 +251,13 @@ final class ScriptedBackupsTest {
                             .extracting(StoredRecord::topicOffset)
                             .containsExactly(0L, 2L);
                 });
-        run(script -> restoreBesideAnOlderNode(script, other));
+        runAt(FeatureLevel.REPLICAS, script -> restoreBeforeAnUpgrade(script, other));
     }
 
     /** Level 8 cannot record that a segment was given up, so the segment is merely missing. */
-    private static void restoreBesideAnOlderNode(Script script, Path backup) {
+    private static void restoreBeforeAnUpgrade(Script script, Path backup) {
         Consensus consensus = script.cluster.consensus;
-        consensus.limitFeatureLevel(FeatureLevel.OPERATIONS);
+
         script.clients.insist(new Command.Delete(TOPIC));
 
         Result result =
@@ -276,7 +276,17 @@ final class ScriptedBackupsTest {
     }
 
     private static void run(Consumer<Script> steps) {
-        Script.run(new Timeline(1, Optional.empty()), 3, steps);
+        runAt(FeatureLevel.NEWEST, steps);
+    }
+
+    private static void runAt(int level, Consumer<Script> steps) {
+        Script.run(
+                new Timeline(1, Optional.empty()),
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(level);
+                    steps.accept(script);
+                });
     }
 
     private BackupCommands commands() {

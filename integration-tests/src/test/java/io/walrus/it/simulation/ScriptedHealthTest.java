@@ -215,7 +215,7 @@ final class ScriptedHealthTest {
                     time.runFor(8_000);
                     expect(script, Status.FAILING, HealthCode.SEGMENTS_MISSING);
 
-                    propose(script, new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     long id = script.clients.idOf(TOPIC).orElseThrow();
                     for (var segment :
                             script.cluster
@@ -340,7 +340,7 @@ final class ScriptedHealthTest {
                 script -> {
                     script.clients.insist(new Command.Delete(TOPIC));
                     ClusterMetadata state = script.cluster.consensus.state();
-                    propose(script, new MetadataCommand.UseFeatureLevel(FeatureLevel.NEWEST));
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     propose(
                             script,
                             new OperationsCommand.BeginRestore(

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
@@ -80,6 +81,7 @@ final class ScriptedKafkaLossTest {
                 time,
                 3,
                 script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     script.clients.insist(new RecordCommand.Partitions(TOPIC, 1));
                     var ports = new KafkaPorts(script.cluster);
                     time.runFor(500);

@@ -29,6 +29,7 @@ final class ScriptedLossScopeTest {
                 time,
                 3,
                 script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     var faults = new LossFaults(script.clients);
                     Router router = script.cluster.serving().get(0).plane().router();
                     router.topics().create(OffsetsTopic.NAME, 1, 1, Optional.empty(), Map.of());
@@ -47,13 +48,13 @@ final class ScriptedLossScopeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {FeatureLevel.OPERATIONS, FeatureLevel.RECOVERY})
-    void returningNodesKeepTheEntriesOfASegmentThatWasSealedAsEmpty(int levelMax) {
+    void returningNodesKeepTheEntriesOfASegmentThatWasSealedAsEmpty(int level) {
         Script.run(
                 time,
                 5,
                 script -> {
                     var faults = new LossFaults(script.clients);
-                    script.cluster.consensus.limitFeatureLevel(levelMax);
+                    script.cluster.levels.upgrade(level);
                     script.clients.insist(new Command.Replicas(TOPIC, 2));
                     script.append(List.of("first"));
                     script.clients.insist(new Command.Roll(TOPIC));

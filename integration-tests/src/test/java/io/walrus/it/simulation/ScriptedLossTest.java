@@ -222,7 +222,8 @@ final class ScriptedLossTest {
 
     @Test
     void removalByAnEarlierReleaseKeepsTheOffsetsThatItReported() {
-        run(
+        runAt(
+                FeatureLevel.REPLICAS,
                 (script, faults) -> {
                     Machine only = aloneInSegmentTwo(script, "a", "b");
                     only.kill();
@@ -240,10 +241,10 @@ final class ScriptedLossTest {
     }
 
     @Test
-    void clusterWithAnOlderMemberGetsItsOffsetsBackAndNamesWhatHasToWait() {
-        run(
+    void clusterBeforeItsUpgradeGetsItsOffsetsBackAndNamesWhatHasToWait() {
+        runAt(
+                FeatureLevel.OPERATIONS,
                 (script, faults) -> {
-                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.OPERATIONS);
                     Machine only = aloneInSegmentTwo(script, "a", "b");
                     roll(script);
                     for (String entry : List.of("c", "d")) {
@@ -258,7 +259,8 @@ final class ScriptedLossTest {
                     Reply.Err refusal = refusal(script, new LossCommand.GiveUp(TOPIC, 1));
 
                     assertThat(refusal.code()).isEqualTo(ErrorCode.UNSUPPORTED);
-                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.NEWEST);
+                    assertThat(refusal.message()).contains("walrus cluster upgrade");
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     assertThat(faults.acceptLoss(TOPIC)).isEqualTo(1);
                     assertThat(getAll(script)).containsExactly("first", "c", "d");
                 });
@@ -323,7 +325,17 @@ final class ScriptedLossTest {
     }
 
     private void run(BiConsumer<Script, LossFaults> steps) {
-        Script.run(time, 3, script -> steps.accept(script, new LossFaults(script.clients)));
+        runAt(FeatureLevel.RECOVERY, steps);
+    }
+
+    private void runAt(int level, BiConsumer<Script, LossFaults> steps) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(level);
+                    steps.accept(script, new LossFaults(script.clients));
+                });
     }
 
     /** Appends "first" to a replicated segment, and the entries to one that a single node holds. */

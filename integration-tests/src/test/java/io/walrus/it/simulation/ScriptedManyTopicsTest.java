@@ -32,8 +32,7 @@ final class ScriptedManyTopicsTest {
                 time,
                 3,
                 script -> {
-                    FeatureLevel.use(
-                            script.cluster.consensus.leader().orElseThrow(), FeatureLevel.BATCHES);
+                    script.cluster.levels.upgrade(FeatureLevel.BATCHES);
                     time.runFor(200);
                     askAll(script, Command.Register::new);
                     askAll(script, topic -> new Command.Append(topic, Buffer.buffer(topic)));

@@ -200,6 +200,7 @@ final class ScriptedProducersTest {
     void producersContinueAfterTheirSegmentIsLostAndTheirNumbersWrap() {
         run(
                 script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     script.clients.insist(new Command.Replicas(TOPIC, 1));
                     send(script, records(7, 0, 1));
                     roll(script);

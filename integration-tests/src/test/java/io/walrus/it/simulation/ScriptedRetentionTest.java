@@ -151,7 +151,7 @@ final class ScriptedRetentionTest {
     }
 
     @Test
-    void rolloverAndRecoveryRecordSizesOnceARuleIsSet() {
+    void rolloverAndRecoveryRecordSizesAfterAnUpgrade() {
         Script.run(
                 time,
                 3,
@@ -162,7 +162,7 @@ final class ScriptedRetentionTest {
                     assertThat(script.cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.SIZES);
 
-                    keep(script, new Retention(DAY, 0, 0, false));
+                    script.cluster.levels.upgrade(FeatureLevel.SIZES);
                     script.append(List.of("b"));
                     time.runFor(1_000);
                     script.append(List.of("c"));
@@ -203,6 +203,7 @@ final class ScriptedRetentionTest {
 
                     assertThat(topic(script).isRemoved(2)).isFalse();
 
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     new LossFaults(script.clients).acceptLoss(TOPIC);
                     time.runFor(3_000);
 

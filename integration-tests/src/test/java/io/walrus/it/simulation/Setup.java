@@ -25,7 +25,7 @@ record Setup(
     enum Rebalancing {
         OFF,
         DEFAULT,
-        /** The operator has set the rate, so the cluster may raise its feature level. */
+        /** The operator has set the rate, which raises the feature level to 8. */
         REQUESTED
     }
 
@@ -60,7 +60,12 @@ record Setup(
                 time.oneOf(List.of(Backend.MAPPED, Backend.FILE_CHANNEL)),
                 time.oneOf(List.of(10, 25, 60, 1_000)),
                 isUnsynced ? Risk.UNSYNCED_POWER_CUTS : risk,
-                time.oneOf(List.of(Rebalancing.DEFAULT, Rebalancing.REQUESTED)),
+                time.oneOf(
+                        List.of(
+                                Rebalancing.DEFAULT,
+                                Rebalancing.DEFAULT,
+                                Rebalancing.DEFAULT,
+                                Rebalancing.REQUESTED)),
                 time.oneOf(List.of(0, 0, 0, 0, 2, 3)));
     }
 

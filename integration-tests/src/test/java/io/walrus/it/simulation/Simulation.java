@@ -61,7 +61,8 @@ final class Simulation {
         var simulation = new Simulation(time, seed % 7 == 1);
         time.note(simulation.cluster.setup.toString());
         try {
-            simulation.run(seed % 3 != 0, seed % 5 == 4);
+            // Restoring single topics needs the newest level.
+            simulation.run(seed % 3 != 0 || simulation.backups.isPresent(), seed % 5 == 4);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -79,12 +80,16 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run(boolean startsWithBatches, boolean hasDelays) {
+    private void run(boolean isNew, boolean hasDelays) {
         var convergence = new Convergence(cluster);
+        if (isNew) {
+            cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+        }
         cluster.start();
         convergence.await();
-        if (startsWithBatches) {
-            cluster.consensus.useFeatureLevel(FeatureLevel.BATCHES);
+        if (!isNew && time.chance(0.5)) {
+            int level = time.between(FeatureLevel.BATCHES, FeatureLevel.NEWEST);
+            time.afterMillis(time.between(0, FAULT_MILLIS), () -> cluster.levels.keepAsking(level));
         }
         useOrdinaryTopic();
         if (time.chance(0.3)) {
@@ -165,10 +170,7 @@ final class Simulation {
         }
     }
 
-    /**
-     * A failure interrupts many segments at once, and finds others that were never used. A cluster
-     * below feature level 7 moves to it during the faults.
-     */
+    /** A failure interrupts many segments at once, and finds others that were never used. */
     private void useManyQuietTopics() {
         List<TopicClients> quiet = new ArrayList<>();
         for (int number = 0; number < QUIET_TOPICS; number++) {
@@ -184,19 +186,6 @@ final class Simulation {
         clients.repeat(400, () -> time.oneOf(quiet).get());
         clients.repeat(1_000, () -> time.oneOf(quiet).appendOnce());
         clients.repeat(3_000, () -> time.oneOf(quiet).roll());
-        time.afterMillis(time.between(0, FAULT_MILLIS), this::useBatches);
-    }
-
-    private void useBatches() {
-        if (cluster.consensus.state().featureLevel() < FeatureLevel.BATCHES) {
-            cluster.consensus
-                    .leader()
-                    .ifPresent(
-                            leader ->
-                                    leader.process.run(
-                                            () -> FeatureLevel.use(leader, FeatureLevel.BATCHES)));
-            time.afterMillis(500, this::useBatches);
-        }
     }
 
     private void useOrdinaryTopic() {

@@ -2,8 +2,10 @@ package io.walrus.node.append;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -21,6 +23,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;
@@ -44,7 +47,7 @@ public final class AppendRouter {
     private final SegmentStore store;
     private final PeerLinks peers;
     private final LongSupplier clockNanos;
-    private final RecordsLevel level;
+    private final Upgrades.Demand recordsLevel;
     private final ProducerHandovers handovers;
     private final AppendQueues fromClients;
     private final AppendQueues fromNodes;
@@ -67,14 +70,15 @@ public final class AppendRouter {
         this.store = store;
         this.peers = peers;
         this.clockNanos = clockNanos;
-        this.level = new RecordsLevel(metadata, clockNanos, this::flush);
+        this.recordsLevel =
+                new Upgrades.Demand(metadata, FeatureLevel.RECORDS, clockNanos, this::flush);
         this.handovers =
                 new ProducerHandovers(
                         self.nodeId(),
                         metadata,
                         store,
                         peers,
-                        level,
+                        recordsLevel,
                         clockNanos,
                         topic -> {
                             ticker.request();
@@ -122,7 +126,20 @@ public final class AppendRouter {
                     "sequence numbers must be below 2^63 - 1, got %d records from %d; use a new producer id"
                             .formatted(request.count(), request.first().sequence()));
         }
-        return level.admit();
+        if (recordsLevel.isMet()) {
+            return Admission.GRANTED;
+        }
+        return recordsLevel
+                .recentRefusal()
+                .map(AppendRouter::refuseRecords)
+                .orElseGet(() -> new Admission.Later(recordsLevel::request));
+    }
+
+    private static Admission refuseRecords(Outcome.Refused tooOld) {
+        return Admission.refused(
+                ErrorCode.UNSUPPORTED,
+                "records need feature level %d on every member, but the cluster has %s; nothing was stored"
+                        .formatted(FeatureLevel.RECORDS, tooOld.found()));
     }
 
     /**

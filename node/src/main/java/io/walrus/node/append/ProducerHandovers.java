@@ -15,6 +15,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.PendingSets;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -43,7 +44,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final PeerLinks peers;
-    private final RecordsLevel level;
+    private final Upgrades.Demand level;
     private final LongSupplier clockNanos;
     private final Consumer<String> flush;
     private final Map<String, ProducerHandover> byTopic = new ConcurrentHashMap<>();
@@ -58,7 +59,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
             MetadataService metadata,
             SegmentStore store,
             PeerLinks peers,
-            RecordsLevel level,
+            Upgrades.Demand level,
             LongSupplier clockNanos,
             Consumer<String> flush) {
         this.self = self;
@@ -90,14 +91,14 @@ final class ProducerHandovers implements ProducerHandover.Node {
                 && metadata.view().featureLevel() >= FeatureLevel.REPLICAS
                 && admission instanceof Admission.Granted granted
                 && granted.earlier().knows(request.first().producer())
-                && level.admit() instanceof Admission.Later later) {
-            return later;
+                && level.recentRefusal().isEmpty()) {
+            return new Admission.Later(level::request);
         }
         return admission;
     }
 
     private ProducerHandover handoverOf(StoredSegment segment) {
-        boolean usesCheckpoints = level.isReached();
+        boolean usesCheckpoints = level.isMet();
         ProducerHandover known = byTopic.get(segment.topic().name());
         if (known != null
                 && known.segment().equals(segment)
@@ -118,7 +119,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
         int lacking = topic.producers().map(ProducerCheckpoint::segment).orElse(0) + 1;
         Optional<SegmentMetadata> known =
                 topic.segment(lacking).filter(segment -> segment.count().orElse(0) > 0);
-        if (!level.isReached() || lacking >= before || known.isEmpty()) {
+        if (!level.isMet() || lacking >= before || known.isEmpty()) {
             return CompletableFuture.completedStage(false);
         }
         StoredSegment open = StoredSegment.of(topic, topic.lastSegment().number());

@@ -5,10 +5,10 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -118,10 +118,7 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
                     "at most %d groups in one partition of the offsets topic can have configs; delete the configs of unused groups"
                             .formatted(GROUPS_MAX));
         }
-        if (metadata.view().featureLevel() >= FeatureLevel.RECOVERY) {
-            return log.write(changes);
-        }
-        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY))
+        return Upgrades.require(metadata, FeatureLevel.RECOVERY)
                 .thenCompose(
                         outcome -> {
                             if (!outcome.isApplied()) {

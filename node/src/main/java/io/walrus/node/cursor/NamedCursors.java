@@ -9,6 +9,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -94,7 +95,9 @@ public final class NamedCursors {
 
     /** Deletes a cursor. Deleting one that does not exist succeeds. */
     public void delete(TopicMetadata topic, String name, Consumer<Reply> answer) {
-        metadata.propose(new OperationsCommand.DeleteCursor(topic.name(), topic.id(), name))
+        Upgrades.propose(
+                        metadata,
+                        new OperationsCommand.DeleteCursor(topic.name(), topic.id(), name))
                 .thenAccept(
                         outcome ->
                                 answer.accept(

@@ -13,7 +13,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.routing.DataPlaneWiring;
-import io.walrus.node.routing.Losses;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -186,8 +186,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
                             if (drained instanceof Reply.Err) {
                                 return undrainThen(drained);
                             }
-                            return ours(losses().beforeRemoval(nodeId, force))
-                                    .compose(prepared -> settleData(force, isCopied))
+                            return settleData(force, isCopied)
                                     .compose(settled -> leaveUnless(settled, force));
                         });
     }
@@ -240,8 +239,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (metadata.liveNodes().contains(node)) {
             return done(isAlive(node));
         }
-        return ours(losses().beforeRemoval(node, force))
-                .compose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
+        return untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX)
                 .compose(outcome -> ours(metadata.catchUp()).map(seen -> outcome))
                 .map(outcome -> removedOr(node, outcome))
                 .compose(
@@ -255,7 +253,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
      * @param state what the operator needs to know if the loss cannot be recorded
      */
     private Future<Reply> giveUpThoseOf(int node, String state) {
-        return ours(losses().giveUpThoseOf(node))
+        return ours(plane.router().losses().giveUpThoseOf(node))
                 .map(
                         reply ->
                                 reply instanceof Reply.Err err
@@ -264,10 +262,6 @@ public final class RaftMembershipChanges implements MembershipChanges {
                                                 "%s, but its missing segments may not have been given up: %s"
                                                         .formatted(state, err.message()))
                                         : reply);
-    }
-
-    private Losses losses() {
-        return plane.router().losses();
     }
 
     private CompletionStage<Outcome> removeOnce(int node, boolean force) {
@@ -314,9 +308,9 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     /** The cluster itself looks once more whether anything is here alone: we may be behind it. */
     private CompletionStage<Outcome> leaveOnce(boolean force) {
-        CompletionStage<Void> prepared =
+        CompletionStage<?> prepared =
                 leadsLostSegment()
-                        ? FeatureLevel.use(metadata, FeatureLevel.SIZES)
+                        ? Upgrades.require(metadata, FeatureLevel.SIZES)
                         : CompletableFuture.completedStage(null);
         return prepared.thenCompose(
                 done -> force ? metadata.leave(nodeId) : metadata.retire(nodeId));

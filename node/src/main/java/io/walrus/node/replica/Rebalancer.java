@@ -2,7 +2,6 @@ package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ViewChange;
@@ -33,9 +32,8 @@ import java.util.stream.Stream;
  * coordinator: each node takes segments for itself ({@link SegmentBalance}) and hands over the
  * partitions that it leads too many ({@link LeaderBalance}). This class decides when it may.
  *
- * <p>Rebalancing needs {@link FeatureLevel#OPERATIONS}. An upgrade alone must not raise the level,
- * so a node raises it only if there is work, and it has seen a node join or stay down for long, or
- * the operator has changed the rate. The leaders within a topic are balanced at any level.
+ * <p>Rebalancing needs {@link FeatureLevel#OPERATIONS}. Below it, a node only reports that there is
+ * work. The leaders within a topic are balanced at any level.
  *
  * <p>A balanced cluster is recognized by its sums, without a look at the topics. A search that
  * finds nothing is not repeated until the sums or the disks change.
@@ -76,8 +74,8 @@ public final class Rebalancer {
     private final SerialTask batches = new SerialTask(this::runBatch);
     private final LongAdder leaderTransfers = new LongAdder();
 
-    /** The members at the last change; only {@link #onChange} uses it. */
-    private Set<Integer> members = Set.of();
+    /** The feature level at the last change; only {@link #onChange} uses it. */
+    private int level;
 
     /** The next five fields belong to {@link #checks}. */
     private Set<Integer> lastLive = Set.of();
@@ -88,21 +86,18 @@ public final class Rebalancer {
     private List<Object> fruitlessForTopics = List.of();
 
     /**
-     * The state in which a search found no segments. It and the next four fields belong to {@link
+     * The state in which a search found no segments. It and the next three fields belong to {@link
      * #batches}.
      */
     private List<Object> fruitlessForSegments = List.of();
 
     private List<Object> searchedWhileWaiting = List.of();
-    private boolean hasWorkForAnyNode;
+
     private boolean isReceiving;
     private long measuredNanos;
 
-    /** Whether a node has joined or was absent, which is a reason to raise the level. */
-    private volatile boolean hasSeenCause;
-
     private volatile String obstacle = "the node to start";
-    private volatile String levelObstacle = "";
+
     private volatile long pendingBytes;
     private volatile long pendingLeaders;
     private volatile long pendingWithinTopics;
@@ -150,16 +145,10 @@ public final class Rebalancer {
     public void onChange(ViewChange change) {
         load.onChange(change);
         initial.observe(change.view(), liveNodes.get(), scheduler.nanoTime());
-        if (change.topics().isPresent()) {
-            return;
-        }
-        ClusterMetadata view = change.view();
-        if (members.isEmpty()) {
+        if (change.view().featureLevel() != level) {
+            level = change.view().featureLevel();
             traits.update();
-        } else if (!members.containsAll(view.nodes().keySet()) && !view.topics().isEmpty()) {
-            hasSeenCause = true;
         }
-        members = view.nodes().keySet();
     }
 
     /** Checks the balance, and starts the work that is due. Call it once per monitor interval. */
@@ -178,7 +167,10 @@ public final class Rebalancer {
     /** Returns this node's progress, as of its last check. */
     public RebalanceReport report() {
         boolean hasWork = pendingBytes > 0 || pendingLeaders > 0;
-        String waitingFor = obstacle.isEmpty() && hasWork ? levelObstacle : obstacle;
+        String waitingFor =
+                obstacle.isEmpty() && needsUpgrade()
+                        ? "feature level 8; run 'walrus cluster upgrade'"
+                        : obstacle;
         return new RebalanceReport(
                 pendingBytes,
                 Math.max(pendingLeaders, pendingWithinTopics),
@@ -190,6 +182,11 @@ public final class Rebalancer {
                 hasWork || pendingWithinTopics > 0 ? waitingFor : "");
     }
 
+    private boolean needsUpgrade() {
+        return (pendingBytes > 0 || pendingLeaders > 0)
+                && metadata.view().featureLevel() < FeatureLevel.OPERATIONS;
+    }
+
     private CompletionStage<?> check() {
         return onWorker(
                 () -> {
@@ -199,7 +196,7 @@ public final class Rebalancer {
                         return CompletableFuture.completedStage(null);
                     }
                     Set<Integer> live = new TreeSet<>(liveNodes.get());
-                    hasSeenCause |= !repair.absent().isEmpty();
+
                     obstacle = findObstacle(sums, live);
                     List<Integer> surplus = LeaderBalance.successors(sums, self.nodeId(), live);
                     // Busy topics rotate anyway, so a surplus counts only if it lasts.
@@ -320,7 +317,7 @@ public final class Rebalancer {
 
     /** Runs one batch, and completes with whether it changed anything. */
     private CompletionStage<Boolean> workOnSegments(ClusterLoad.Sums sums) {
-        levelObstacle = "";
+
         searchedWhileWaiting = List.of();
         ClusterMetadata view = sums.view();
         SegmentBalance balance = balance(sums);
@@ -371,55 +368,18 @@ public final class Rebalancer {
                                 : store.onWorker(work).thenCompose(started -> started));
     }
 
-    /**
-     * While rebalancing has to wait, finds out whether there is work, and raises the level for it.
-     */
+    /** While rebalancing has to wait, finds out whether there is work. */
     private CompletionStage<Boolean> prepare(ClusterLoad.Sums sums) {
-        ClusterMetadata view = sums.view();
-        SegmentBalance balance = balance(sums);
-        boolean needsLevel = view.featureLevel() < FeatureLevel.OPERATIONS;
-        // The level also decides how the nodes of a cluster without replication leave.
-        boolean mayRaiseLevel =
-                options.isRequested()
-                        || (hasSeenCause && view.featureLevel() >= FeatureLevel.REPLICAS);
-        List<Object> state = List.of(stateOf(sums), mayRaiseLevel);
+        List<Object> state = stateOf(sums);
         if (!state.equals(searchedWhileWaiting)) {
             searchedWhileWaiting = state;
+            SegmentBalance balance = balance(sums);
             pendingBytes =
-                    balance.mayReceive() && moves.hasAny(view, balance)
+                    balance.mayReceive() && moves.hasAny(sums.view(), balance)
                             ? Math.max(1, balance.deficitBytes())
                             : 0;
-            // The node that has seen a node join is rarely the one that will receive its segments.
-            hasWorkForAnyNode =
-                    needsLevel
-                            && mayRaiseLevel
-                            && liveNodes.get().stream()
-                                    .map(node -> balance(sums, node))
-                                    .anyMatch(
-                                            other ->
-                                                    other.mayReceive()
-                                                            && moves.hasAny(view, other));
         }
-        if (!needsLevel || !obstacle.isEmpty()) {
-            return CompletableFuture.completedStage(false);
-        }
-        if (!mayRaiseLevel) {
-            levelObstacle =
-                    "feature level 8; to allow it, restart one node with a --rebalance-rate other than the default";
-            return CompletableFuture.completedStage(false);
-        }
-        if (pendingLeaders == 0 && sums.extra() == 0 && !hasWorkForAnyNode) {
-            return CompletableFuture.completedStage(false);
-        }
-        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.OPERATIONS))
-                .thenApply(
-                        outcome -> {
-                            levelObstacle =
-                                    outcome.isApplied()
-                                            ? ""
-                                            : "feature level 8: " + causeOf(outcome);
-                            return false;
-                        });
+        return CompletableFuture.completedStage(false);
     }
 
     private void setPending(long bytes) {
@@ -459,11 +419,8 @@ public final class Rebalancer {
     }
 
     private SegmentBalance balance(ClusterLoad.Sums sums) {
-        return balance(sums, self.nodeId());
-    }
-
-    private SegmentBalance balance(ClusterLoad.Sums sums, int node) {
-        return new SegmentBalance(sums, node, liveNodes.get(), disks.get(), options.slackBytes());
+        return new SegmentBalance(
+                sums, self.nodeId(), liveNodes.get(), disks.get(), options.slackBytes());
     }
 
     private CompletionStage<?> onWorker(Supplier<CompletionStage<?>> work) {

@@ -395,7 +395,7 @@ final class ReplicaRepair {
         if (segment.isLost(view)) {
             boolean isHere =
                     store.replicas().count(stored) >= count && !store.replicas().isDamaged(stored);
-            return isHere
+            return isHere && view.featureLevel() >= FeatureLevel.RESTORE
                     ? Optional.of(new Task(stored, count, self.nodeId(), weight))
                     : Optional.empty();
         }

@@ -15,9 +15,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Keeps this node's {@link NodeTraits} in the metadata up to date. Publishing them raises the
- * cluster's feature level, so a full disk alone is published only if new segments could avoid it.
- * Thread-safe; nothing blocks.
+ * Keeps this node's {@link NodeTraits} in the metadata up to date. Nothing is published below
+ * {@link FeatureLevel#OPERATIONS}. Thread-safe; nothing blocks.
  */
 final class TraitsPublisher {
     private static final System.Logger LOG = System.getLogger(TraitsPublisher.class.getName());
@@ -49,8 +48,8 @@ final class TraitsPublisher {
     private CompletionStage<?> publish() {
         ClusterMetadata view = metadata.view();
         NodeTraits known = view.traitsOf(self.nodeId());
-        var traits = new NodeTraits(zone, isNearlyFull(view, known.isNearlyFull()));
-        if (traits.equals(known)) {
+        var traits = new NodeTraits(zone, isNearlyFull(known.isNearlyFull()));
+        if (traits.equals(known) || view.featureLevel() < FeatureLevel.OPERATIONS) {
             return CompletableFuture.completedStage(null);
         }
         return metadata.propose(
@@ -73,17 +72,8 @@ final class TraitsPublisher {
                         });
     }
 
-    private boolean isNearlyFull(ClusterMetadata view, boolean wasNearlyFull) {
-        Map<Integer, DiskUsage> all = disks.get();
-        DiskUsage own = all.get(self.nodeId());
-        if (own == null) {
-            return wasNearlyFull;
-        }
-        boolean hasChoice =
-                view.featureLevel() >= FeatureLevel.REPLICAS
-                        && view.nodes().size() > view.replicationFactor()
-                        && all.values().stream().anyMatch(disk -> !disk.isNearlyFull(true));
-        return own.isNearlyFull(wasNearlyFull)
-                && (hasChoice || view.featureLevel() >= FeatureLevel.OPERATIONS);
+    private boolean isNearlyFull(boolean wasNearlyFull) {
+        DiskUsage own = disks.get().get(self.nodeId());
+        return own == null ? wasNearlyFull : own.isNearlyFull(wasNearlyFull);
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.retention;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
@@ -19,7 +18,6 @@ import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import java.util.Collections;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -243,11 +241,7 @@ public final class RetentionMonitor {
         if (!plan.removesAny() || plan.freesFullDisk() && !isRescueDue(topic)) {
             return CompletableFuture.completedStage(null);
         }
-        List<SegmentMetadata> removed = topic.segments().subList(0, plan.segments());
-        return removed.stream().allMatch(segment -> segment.count().isPresent())
-                ? remove(topic, rule, plan)
-                : FeatureLevel.use(metadata, FeatureLevel.SIZES)
-                        .thenCompose(tried -> remove(topic, rule, plan));
+        return remove(topic, rule, plan);
     }
 
     /** Ordinary removals may be freeing the disk at this moment. */

@@ -1,10 +1,10 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.ErrorCode;
@@ -167,12 +167,11 @@ public final class ClientRequests {
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             "the dead-letter topic must not be the source topic, got " + name));
-        } else if (name.length() <= TopicName.LENGTH_MAX
-                || metadata.view().featureLevel() >= FeatureLevel.RECORDS) {
+        } else if (name.length() <= TopicName.LENGTH_MAX) {
             accepted.run();
         } else {
             var unused =
-                    metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECORDS))
+                    Upgrades.require(metadata, FeatureLevel.RECORDS)
                             .thenAccept(
                                     outcome -> {
                                         if (outcome.isApplied()) {

@@ -5,7 +5,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
@@ -14,6 +13,7 @@ import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -139,10 +139,7 @@ final class GroupHandlers {
     }
 
     private CompletionStage<Optional<Reply.Err>> allowMoves() {
-        if (metadata.view().featureLevel() >= FeatureLevel.OPERATIONS) {
-            return CompletableFuture.completedStage(Optional.empty());
-        }
-        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.OPERATIONS))
+        return Upgrades.require(metadata, FeatureLevel.OPERATIONS)
                 .thenApply(
                         outcome ->
                                 outcome.isApplied()

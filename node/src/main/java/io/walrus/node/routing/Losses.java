@@ -16,6 +16,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
@@ -89,22 +90,6 @@ public final class Losses {
     }
 
     /**
-     * Lets the removal of a node record what it gives up. Without the feature level, even a safe
-     * removal could be taken for the decision to give up what the node's earlier store held.
-     */
-    public CompletionStage<Void> beforeRemoval(int nodeId, boolean isForced) {
-        ClusterMetadata view = metadata.view();
-        boolean losesEntries =
-                isForced
-                        && view.node(nodeId)
-                                .filter(node -> !view.onlyAt(nodeId, node.storeId()).isEmpty())
-                                .isPresent();
-        return losesEntries || !missingOn(view, nodeId).isEmpty()
-                ? FeatureLevel.use(metadata, FeatureLevel.RECOVERY)
-                : DONE;
-    }
-
-    /**
      * Gives up the missing segments that had a replica on a node that is removed by force. The
      * removal itself covers only the node's current store, and only at the feature level.
      */
@@ -118,7 +103,7 @@ public final class Losses {
                             if (err.code() != ErrorCode.UNSUPPORTED) {
                                 return err;
                             }
-                            // A removal has to work in the middle of an upgrade too.
+                            // A removal has to work before an upgrade too.
                             LOG.log(
                                     System.Logger.Level.WARNING,
                                     "Removing node {0}: {1}",
@@ -164,12 +149,11 @@ public final class Losses {
     }
 
     private CompletionStage<Void> record(List<Lost> lost, boolean isSkipped) {
-        return metadata.propose(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY))
+        return Upgrades.require(metadata, FeatureLevel.RECOVERY)
                 .thenCompose(
                         outcome -> {
-                            if (outcome instanceof Outcome.Refused refused
-                                    && refused.code() == RefusalCode.NODE_TOO_OLD) {
-                                return sealWithoutRecord(lost, refused);
+                            if (Upgrades.lacksLevel(outcome)) {
+                                return sealWithoutRecord(lost);
                             }
                             requireApplied(outcome);
                             LOG.log(
@@ -183,8 +167,8 @@ public final class Losses {
                         });
     }
 
-    /** Older members can apply a seal, which at least gives the topics their offsets back. */
-    private CompletionStage<Void> sealWithoutRecord(List<Lost> lost, Outcome.Refused tooOld) {
+    /** A seal needs no upgrade, and at least gives the topics their offsets back. */
+    private CompletionStage<Void> sealWithoutRecord(List<Lost> lost) {
         ClusterMetadata view = metadata.view();
         List<MetadataCommand> seals =
                 lost.stream().flatMap(one -> one.emptySeal(view).stream()).toList();
@@ -195,12 +179,12 @@ public final class Losses {
         var refusal =
                 new RefusedException(
                         ErrorCode.UNSUPPORTED,
-                        "%d of %d missing segments cannot be given up until every member supports feature level %d, but the cluster has %s. Finish the upgrade, then run 'walrus cluster accept-loss'"
+                        "%d of %d missing segments cannot be given up below feature level %d, and the cluster is at level %d. Run 'walrus cluster upgrade', and then 'walrus cluster accept-loss'"
                                 .formatted(
                                         lost.size() - seals.size(),
                                         lost.size(),
                                         FeatureLevel.RECOVERY,
-                                        tooOld.found()));
+                                        view.featureLevel()));
         return sealed.thenCompose(done -> CompletableFuture.failedStage(refusal));
     }
 

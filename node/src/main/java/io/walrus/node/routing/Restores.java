@@ -8,7 +8,6 @@ import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
-import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -19,6 +18,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -92,12 +92,11 @@ final class Restores {
             checkLimit(
                     "the cluster would have", (long) metadata.view().topics().size() + partitions);
         }
-        return metadata.propose(command)
+        return Upgrades.propose(metadata, command)
                 .thenCompose(
                         outcome ->
                                 command instanceof OperationsCommand.StagePartition
-                                                && outcome instanceof Outcome.Refused refused
-                                                && refused.code() == RefusalCode.NODE_TOO_OLD
+                                                && Upgrades.lacksLevel(outcome)
                                         // Level 8 can restore a lost segment too, only without the
                                         // mark.
                                         ? propose(commandOf(step, false))
@@ -184,7 +183,7 @@ final class Restores {
     }
 
     private CompletionStage<Reply> propose(MetadataCommand command) {
-        return metadata.propose(command).thenApply(Restores::replyTo);
+        return Upgrades.propose(metadata, command).thenApply(Restores::replyTo);
     }
 
     private static Reply replyTo(Outcome outcome) {

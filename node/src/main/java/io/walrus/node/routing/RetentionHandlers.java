@@ -3,7 +3,6 @@ package io.walrus.node.routing;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PartitionCommand;
@@ -14,6 +13,7 @@ import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.RetentionPlan;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -55,15 +55,9 @@ final class RetentionHandlers {
     }
 
     private static void set(MetadataService metadata, SetRetention set, Consumer<Reply> answer) {
-        metadata.propose(set)
+        Upgrades.propose(metadata, set)
                 .thenAccept(
                         outcome -> {
-                            if (outcome.isApplied()
-                                    && set.rule().filter(RetentionRule::isLimited).isPresent()) {
-                                // Not at the upgrade itself, because earlier releases cannot join
-                                // afterwards.
-                                FeatureLevel.use(metadata, FeatureLevel.SIZES);
-                            }
                             answer.accept(
                                     outcome.isApplied()
                                             ? Reply.ok()
@@ -100,7 +94,7 @@ final class RetentionHandlers {
         var start =
                 new TrimPoint(
                         trim.topicOffset(), new CursorPosition(place.segment(), place.offset()));
-        metadata.propose(new PartitionCommand.Trim(topic.name(), topic.id(), start))
+        Upgrades.propose(metadata, new PartitionCommand.Trim(topic.name(), topic.id(), start))
                 .thenAccept(
                         outcome -> {
                             if (outcome.isApplied()) {

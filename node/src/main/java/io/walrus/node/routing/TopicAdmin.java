@@ -15,6 +15,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -254,7 +255,7 @@ public final class TopicAdmin {
         CompletionStage<Outcome> proposed =
                 assigned.isEmpty()
                         ? changes.proposeWithLeader(leader -> command.apply(spread.apply(leader)))
-                        : metadata.propose(command.apply(assigned));
+                        : Upgrades.propose(metadata, command.apply(assigned));
         return proposed.thenCompose(
                 outcome -> isOutdated(outcome) ? ifOutdated.get() : done(resultOf(outcome)));
     }

@@ -16,6 +16,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -161,7 +162,7 @@ final class TopicChanges {
                     new Outcome.Refused(
                             RefusalCode.NO_LEADER, "a node that accepts new topics", "none"));
         }
-        return metadata.propose(command.apply(leader.getAsInt()))
+        return Upgrades.propose(metadata, command.apply(leader.getAsInt()))
                 .thenApply(
                         outcome -> {
                             endCreation();
@@ -237,7 +238,7 @@ final class TopicChanges {
     }
 
     private void setReplicas(MetadataCommand.SetReplicas set, Consumer<Reply> answer) {
-        metadata.propose(set)
+        Upgrades.propose(metadata, set)
                 .thenAccept(
                         outcome -> {
                             if (outcome.isApplied()) {

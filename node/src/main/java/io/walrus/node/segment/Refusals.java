@@ -44,6 +44,9 @@ public final class Refusals {
      */
     public static Reply.Err of(Outcome outcome, String ifUnknown) {
         if (outcome instanceof Outcome.Refused refused) {
+            if (refused.code() == RefusalCode.UPGRADE_REQUIRED) {
+                return new Reply.Err(ErrorCode.UNSUPPORTED, refused.message());
+            }
             ErrorCode code =
                     refused.code().retryable() ? ErrorCode.NO_LEADER : ErrorCode.BAD_REQUEST;
             return new Reply.Err(code, refused.message());

@@ -19,6 +19,7 @@ import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.text.HostPort;
 import java.io.IOException;
 import java.net.BindException;
@@ -194,7 +195,8 @@ public final class KafkaPort {
         if (isClosed || metadata.view().kafkaAddress(self.nodeId()).equals(address)) {
             return CompletableFuture.completedStage(null);
         }
-        return metadata.propose(
+        return Upgrades.propose(
+                        metadata,
                         new SetKafkaAddress(self.nodeId(), self.storeId(), self.boot(), address))
                 .thenAccept(
                         outcome -> {

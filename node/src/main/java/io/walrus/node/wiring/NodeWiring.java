@@ -46,6 +46,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.OutOfMemoryWatch;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
 import java.util.Arrays;
@@ -425,10 +426,18 @@ public final class NodeWiring {
                                 options.frameBytesMax(),
                                 tls::forPeers),
                         scheduler);
+        var balance =
+                new BalanceOptions(
+                        options.zone(),
+                        options.rebalanceRate(),
+                        options.rebalanceRate() != NodeOptions.DEFAULTS.rebalanceRate());
+        if (balance.needsOperations()) {
+            Upgrades.requireForPlacement(metadata, scheduler);
+        }
         plane =
                 new DataPlaneWiring(
                         metadata.holder(),
-                        metadata,
+                        Upgrades.guard(metadata),
                         store,
                         peers,
                         leasedWrites,
@@ -436,10 +445,7 @@ public final class NodeWiring {
                         metadata::liveNodes,
                         scheduler,
                         memory,
-                        new BalanceOptions(
-                                options.zone(),
-                                options.rebalanceRate(),
-                                options.rebalanceRate() != NodeOptions.DEFAULTS.rebalanceRate()),
+                        balance,
                         () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
         membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
         membership.left().onSuccess(left::tryComplete);
@@ -491,7 +497,7 @@ public final class NodeWiring {
                 new KafkaFrontEnd.Node(
                         metadata.holder(),
                         plane,
-                        metadata,
+                        Upgrades.guard(metadata),
                         metadata::liveNodes,
                         scheduler,
                         memory,

@@ -30,11 +30,8 @@ final class ManyTopicsTest {
         try (Members members = Members.of(3, directory)) {
             RaftMetadata proposer = members.follower();
             int victim = Members.idOf(proposer);
-            Members.await(proposer.propose(new SetReplicas("", 0, 1)));
-            create(proposer, "first", FeatureLevel.MANY_TOPICS - 1, victim);
-            assertThat(proposer.view().featureLevel()).isEqualTo(FeatureLevel.REPLICAS);
-            create(proposer, "last", 1, victim);
-            Members.eventually(() -> proposer.view().featureLevel() == FeatureLevel.BATCHES);
+            Members.await(FeatureLevel.use(proposer, FeatureLevel.BATCHES));
+            create(proposer, "first", FeatureLevel.MANY_TOPICS, victim);
 
             RaftMetadata leader = members.leader();
             long before = leader.status().lastLogIndex();
@@ -97,23 +94,13 @@ final class ManyTopicsTest {
     }
 
     @Test
-    void clusterWithAnOldMemberKeepsItsLevel() {
+    void manyTopicsDoNotRaiseTheLevel() {
         try (Members members = Members.of(1, directory)) {
-            members.start(members.options(2).featureLevel(FeatureLevel.RECORDS));
             RaftMetadata proposer = members.get(1);
             Members.await(proposer.propose(new SetReplicas("", 0, 1)));
             create(proposer, "many", FeatureLevel.MANY_TOPICS, 1);
             create(proposer, "more", 1, 1);
             assertThat(proposer.view().featureLevel()).isEqualTo(FeatureLevel.REPLICAS);
-        }
-    }
-
-    @Test
-    void clusterThatNeverUsedReplicationKeepsItsLevel() {
-        try (Members members = Members.of(1, directory)) {
-            create(members.get(1), "many", FeatureLevel.MANY_TOPICS, 1);
-            create(members.get(1), "more", 1, 1);
-            assertThat(members.get(1).view().featureLevel()).isEqualTo(FeatureLevel.FIRST);
         }
     }
 

@@ -9,6 +9,7 @@ import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.group.GroupConfigs;
 import io.walrus.node.routing.TopicAdmin;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -119,8 +120,7 @@ final class ClusterCalls {
     CompletionStage<Reply> propose(MetadataCommand command) {
         return call(
                 () ->
-                        services.metadata()
-                                .propose(command)
+                        Upgrades.propose(services.metadata(), command)
                                 .thenApply(
                                         outcome ->
                                                 outcome.isApplied()

@@ -1,7 +1,6 @@
 package io.walrus.metadata.raft.lease;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.NodeMetadata;
@@ -83,7 +82,7 @@ public final class LeaseGranter {
     private long servedTerm = -1;
     private long confirmation;
     private boolean confirming;
-    private boolean isRaisingLevel;
+
     private boolean hasLoggedFailedSeal;
 
     private long confirmingSinceNanos;
@@ -241,28 +240,16 @@ public final class LeaseGranter {
         if (admitted.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        int topicsBefore = published.view().topics().size();
+
         CompletableFuture<List<Outcome>> result = raftNode.append(admitted);
         result.thenAcceptAsync(
                 outcomes -> {
                     if (!(outcomes.get(0) instanceof Outcome.Unknown)) {
                         admitted.forEach(proposal -> takeovers.decided(proposal.id()));
                     }
-                    if (published.view().topics().size() > topicsBefore) {
-                        useBatchesIfDue();
-                    }
                 },
                 executor);
         return result;
-    }
-
-    /** While a member is too old, the proposal is refused before it reaches the log. */
-    private void useBatchesIfDue() {
-        if (!isRaisingLevel && FeatureLevel.isBatchingDue(published.view())) {
-            isRaisingLevel = true;
-            propose.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES))
-                    .whenCompleteAsync((outcome, failure) -> isRaisingLevel = false, executor);
-        }
     }
 
     /** Whether the node may still believe that it holds its lease. */
