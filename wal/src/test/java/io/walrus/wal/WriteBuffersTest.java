@@ -100,10 +100,16 @@ final class WriteBuffersTest {
         log.wal.close();
     }
 
-    /** Few appends wait for a flush, and a kill loses none of them. */
+    /**
+     * Few appends wait for a flush, and a kill loses none of them. The log has no threads here,
+     * because an append also waits whenever a background thread holds the stream's lock.
+     */
     @Test
     void shortEntriesGetALargeBufferAndATailFileOfThatSize() {
         var log = new LogOnDisk(FsyncPolicy.none(), Backend.MAPPED, 4 << 20);
+        log.wal.close();
+        var tasks = new ManualTasks();
+        log.wal = SimulatedWal.open(log.options, log.disk, tasks, 1);
         List<ByteBuffer> entry = List.of(ByteBuffer.allocate(100));
         int total = 20_000;
         int measured = 6_000;
@@ -113,8 +119,10 @@ final class WriteBuffersTest {
                 log.wal.appendBatch(TOPIC, entry);
                 waits += n >= total - measured ? 1 : 0;
             }
+            tasks.advance(Duration.ZERO);
         }
-        assertThat(waits).isLessThan(measured / 500);
+        // Buffers of the usual size would fill up more than 20 times.
+        assertThat(waits).isEqualTo(4);
         log.killAndOpen();
         assertThat(log.wal.recovery().cuts()).isEmpty();
         assertThat(log.read(TOPIC)).hasSize(total);
