@@ -32,7 +32,10 @@ final class BackupCluster implements AutoCloseable {
     }
 
     BackupCluster(Path dir, int size, Consumer<NodeOptions.Draft> change) throws IOException {
-        cluster = join(LocalCluster.create(vertx, dir, size, 0, change).start());
+        // Rebalancing would add segments at any time.
+        Consumer<NodeOptions.Draft> defaults = draft -> draft.rebalanceRate = 0;
+        cluster = join(LocalCluster.create(vertx, dir, size, 0, defaults.andThen(change)).start());
+        NodeFixture.awaitAllLive(cluster.nodes());
         wire = RawClient.connect(node(1).clientPort());
     }
 

@@ -30,6 +30,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,6 +48,11 @@ class CommandLinePartitionsTest {
             WalrusExtension.nodes(3).withKafka().with(draft -> draft.rebalanceRate = 0);
 
     @TempDir private Path dir;
+
+    @BeforeAll
+    static void awaitAllLive() {
+        NodeFixture.awaitAllLive(List.of(WALRUS.node(1), WALRUS.node(2), WALRUS.node(3)));
+    }
 
     @Test
     void everyFormOfPutChoosesThePartitionOfTheKey() {
@@ -218,6 +224,16 @@ class CommandLinePartitionsTest {
     void reportsCountEveryPartition() {
         fill("counted");
         run("topic roll counted").succeeded();
+        // Each partition's leader seals its segment, and node 1 learns of that a little later.
+        Awaitility.await()
+                .untilAsserted(
+                        () ->
+                                assertThat(WALRUS.node(1).view().partitionsOf("counted"))
+                                        .allMatch(
+                                                partition ->
+                                                        partition.sealedCounts().containsKey(1)
+                                                                && partition.lastSegment().number()
+                                                                        == 2));
 
         assertThat(run("topic list").rows())
                 .anyMatch(row -> row.matches("counted 6 [1-3,]+ 6 .* 3"));

@@ -104,6 +104,7 @@ class DeletedTopicTest {
             try (RawClient client = nodes.connect(3)) {
                 assertGone(client);
             }
+            await().until(() -> nodes.node(3).logStats().topics() == 0);
             nodes.stop(3);
             assertThat(streamsIn(Path.of(nodes.node(3).options().dataDir()))).isEmpty();
         }

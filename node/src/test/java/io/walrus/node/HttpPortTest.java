@@ -53,18 +53,24 @@ class HttpPortTest {
     void metricsCountWhatWasAcknowledged() {
         putMany("events", 25);
         client.ask("GET events");
-        String page = get("/metrics").body();
-        assertThat(page).contains("walrus_appended_entries_total{node=\"1\"} 25.0");
-        assertThat(page)
-                .contains(
-                        "walrus_cursor_lag{cursor=\"(shared)\",node=\"1\",topic=\"events\"} 24.0");
-        assertThat(page).contains("walrus_raft_leader{node=\"1\"} 1.0");
-        assertThat(page).containsPattern("walrus_append_seconds_count\\{node=\"1\"} [1-9]");
-        assertThat(page).containsPattern("walrus_sync_seconds_bucket\\{.*le=\"0.01\"} ");
+        // A counter may be updated after the reply has been sent.
         await().untilAsserted(
-                        () ->
-                                assertThat(get("/metrics").body())
-                                        .contains("walrus_rollovers_total{node=\"1\"} 2.0"));
+                        () -> {
+                            String page = get("/metrics").body();
+                            assertThat(page)
+                                    .contains("walrus_appended_entries_total{node=\"1\"} 25.0");
+                            assertThat(page)
+                                    .contains(
+                                            "walrus_cursor_lag{cursor=\"(shared)\",node=\"1\",topic=\"events\"} 24.0");
+                            assertThat(page).contains("walrus_raft_leader{node=\"1\"} 1.0");
+                            assertThat(page)
+                                    .containsPattern(
+                                            "walrus_append_seconds_count\\{node=\"1\"} [1-9]");
+                            assertThat(page)
+                                    .containsPattern(
+                                            "walrus_sync_seconds_bucket\\{.*le=\"0.01\"} ");
+                            assertThat(page).contains("walrus_rollovers_total{node=\"1\"} 2.0");
+                        });
     }
 
     @Test
@@ -126,10 +132,17 @@ class HttpPortTest {
                         () ->
                                 assertThat(json("/api/v1/events").findValuesAsText("kind"))
                                         .containsSubsequence("recovery", "topic", "rollover"));
-        JsonNode rollover = json("/api/v1/events").get(json("/api/v1/events").size() - 1);
+        // Background work may have added events after the rollover.
+        JsonNode rollover =
+                json("/api/v1/events").findParents("kind").stream()
+                        .filter(event -> event.get("kind").asText().equals("rollover"))
+                        .findFirst()
+                        .orElseThrow();
         assertThat(rollover.get("what").asText()).contains("sealed segment 1 at 10 entries");
         assertThat(rollover.get("segments").asInt()).isEqualTo(2);
-        assertThat(json("/api/v1/events?after=" + rollover.get("number").asInt())).isEmpty();
+        int number = rollover.get("number").asInt();
+        assertThat(json("/api/v1/events?after=" + number))
+                .allMatch(event -> event.get("number").asInt() > number);
     }
 
     @Test

@@ -13,9 +13,7 @@ import io.walrus.protocol.FrameParser;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
@@ -110,20 +108,11 @@ final class KafkaLargeRecordsTest {
     }
 
     private static void assertIsOnlyRecordOf(String topic) {
-        var consumer = CLUSTER.consumer();
-        consumer.assign(List.of(new TopicPartition(topic, 0)));
-        var records = new ArrayList<ConsumerRecord<String, String>>();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .pollInSameThread()
-                .until(
-                        () -> {
-                            consumer.poll(Duration.ofMillis(100)).forEach(records::add);
-                            return !records.isEmpty();
-                        });
-        assertThat(records)
+        assertThat(CLUSTER.consume(topic, 1))
                 .extracting(record -> record.value().equals(DOCUMENT))
                 .containsExactly(true);
+        var partition = new TopicPartition(topic, 0);
+        assertThat(CLUSTER.consumer().endOffsets(List.of(partition))).containsEntry(partition, 1L);
     }
 
     private static String cli(int node, String line) {

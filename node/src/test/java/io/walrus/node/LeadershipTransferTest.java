@@ -99,8 +99,14 @@ class LeadershipTransferTest {
                                 "longest PUT across a planned hand-over: {0} ms",
                                 TimeUnit.NANOSECONDS.toMillis(writer.longestNanos));
 
-                JsonNode state = state(client, "events");
-                assertThat(state.get("segment_states").get("1").asText()).isEqualTo("sealed");
+                JsonNode state =
+                        await().until(
+                                        () -> state(client, "events"),
+                                        seen ->
+                                                seen.get("segment_states")
+                                                        .get("1")
+                                                        .asText()
+                                                        .equals("sealed"));
                 assertThat(state.get("leader_node").asInt()).isNotEqualTo(leader);
                 int sealed = state.get("sealed_segments").get("1").asInt();
                 assertThat(client.ask("FETCH events 2 0")).isEqualTo("OK 1 " + sealed);

@@ -3,8 +3,10 @@ package io.walrus.node;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.awaitility.Awaitility;
 
 /** A real node in this JVM, on free ports, for one test. */
 public final class NodeFixture implements AutoCloseable {
@@ -40,6 +42,18 @@ public final class NodeFixture implements AutoCloseable {
 
     public static NodeFixture start(Path dir) {
         return start(dir, draft -> {});
+    }
+
+    /**
+     * Waits until each of the nodes counts all of them as live. Before that, a new segment can lack
+     * a replica and be rolled over, which adds a segment that a test does not expect.
+     */
+    public static void awaitAllLive(List<WalrusNode> nodes) {
+        Awaitility.await()
+                .until(
+                        () ->
+                                nodes.stream()
+                                        .allMatch(node -> node.liveNodes().size() == nodes.size()));
     }
 
     public WalrusNode node() {

@@ -1,6 +1,5 @@
 package io.walrus.node;
 
-import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -8,14 +7,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Three real nodes in this JVM, on free ports, for one test. */
+/**
+ * Three real nodes in this JVM, on free ports, for one test. Rebalancing is off unless the test
+ * turns it on, because it moves leaders and adds segments at any time.
+ */
 final class ThreeNodes implements AutoCloseable {
 
     /** Copying, deleting and rolling over begin with a check, which a test need not wait for. */
@@ -32,17 +33,16 @@ final class ThreeNodes implements AutoCloseable {
     static ThreeNodes start(Path dir, Consumer<NodeOptions.Draft> change) {
         var three = new ThreeNodes(dir);
         try {
-            Consumer<NodeOptions.Draft> soon = draft -> draft.monitorMillis = MONITOR_MILLIS;
+            Consumer<NodeOptions.Draft> defaults =
+                    draft -> {
+                        draft.monitorMillis = MONITOR_MILLIS;
+                        draft.rebalanceRate = 0;
+                    };
             LocalCluster cluster =
-                    LocalCluster.create(three.vertx, dir, 3, 0, soon.andThen(change));
+                    LocalCluster.create(three.vertx, dir, 3, 0, defaults.andThen(change));
             NodeFixture.await(cluster.start());
             three.nodes.addAll(cluster.nodes());
-            // Until then, a new segment would lack a replica and be rolled over soon after.
-            await().pollInterval(Duration.ofMillis(10))
-                    .until(
-                            () ->
-                                    three.nodes.stream()
-                                            .allMatch(node -> node.liveNodes().size() == 3));
+            NodeFixture.awaitAllLive(three.nodes);
             return three;
         } catch (IOException refused) {
             three.close();

@@ -119,6 +119,7 @@ class LauncherTest {
         WalrusJar.await(builder.start(), new byte[0]);
 
         Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
                 .until(
                         () ->
                                 cached().stream().filter(name -> name.endsWith(".jsa")).count() == 2

@@ -112,6 +112,8 @@ class LostFounderDirectoryTest {
         nodes.set(0, launch(1, List.of("--join", raftAddress(3))));
         nodes.get(0).awaitReady();
         assertThat(ask(1, "PUT events b")).isEqualTo("OK");
-        assertThat(ask(2, "METRICS")).contains("[1,2,3]");
+        // The node joins as a learner, and becomes a voter once it has caught up.
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(ask(2, "METRICS")).contains("[1,2,3]"));
     }
 }

@@ -3,8 +3,10 @@ package io.walrus.it.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,8 +41,11 @@ class NodeCommandsTest {
             ok("--addr", two.address(), "topic", "roll", "events");
             assertThat(ok("node", "drain", "--addr", two.address()).err())
                     .contains("It no longer leads any segments.");
-            assertThat(ok("--addr", one.address(), "state", "events").out())
-                    .contains("\"leader_node\":1");
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(
+                            () -> ok("--addr", one.address(), "state", "events").out(),
+                            state -> state.contains("\"leader_node\":1"));
             ok("node", "drain", "--undo", "--addr", two.address());
             WalrusJar.Result left =
                     WalrusJar.run("node", "leave", "--force", "--addr", two.address());

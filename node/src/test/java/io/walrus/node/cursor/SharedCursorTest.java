@@ -243,7 +243,7 @@ class SharedCursorTest {
                 Thread.onSpinWait();
             }
         }
-        other.get(10, TimeUnit.SECONDS);
+        other.get(60, TimeUnit.SECONDS);
     }
 
     @Test

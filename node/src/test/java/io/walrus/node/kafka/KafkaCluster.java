@@ -2,23 +2,30 @@ package io.walrus.node.kafka;
 
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClient;
+import io.walrus.node.NodeFixture;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.junit.WalrusExtension;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -30,19 +37,24 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class KafkaCluster implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
 
+    private final int count;
     private final WalrusExtension nodes;
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
 
-    private KafkaCluster(WalrusExtension nodes) {
+    private KafkaCluster(int count, WalrusExtension nodes) {
+        this.count = count;
         this.nodes = nodes;
     }
 
+    /** Rebalancing is off unless a test turns it on, because it moves leaders at any time. */
     public static KafkaCluster nodes(int count) {
-        return new KafkaCluster(WalrusExtension.nodes(count).withKafka());
+        return new KafkaCluster(
+                count,
+                WalrusExtension.nodes(count).withKafka().with(draft -> draft.rebalanceRate = 0));
     }
 
     public KafkaCluster with(Consumer<NodeOptions.Draft> change) {
-        return new KafkaCluster(nodes.with(change));
+        return new KafkaCluster(count, nodes.with(change));
     }
 
     public WalrusNode node(int id) {
@@ -86,6 +98,21 @@ public final class KafkaCluster implements BeforeAllCallback, AfterEachCallback,
         return consumer;
     }
 
+    /** Reads partition 0 of a topic from its start until it has at least this many records. */
+    public List<ConsumerRecord<String, String>> consume(String topic, int recordsMin) {
+        var consumer = consumer("max.poll.records", recordsMin);
+        consumer.assign(List.of(new TopicPartition(topic, 0)));
+        var records = new ArrayList<ConsumerRecord<String, String>>();
+        Awaitility.await()
+                .pollInSameThread()
+                .until(
+                        () -> {
+                            consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+                            return records.size() >= recordsMin;
+                        });
+        return records;
+    }
+
     /** Opens a connection for requests that Kafka's clients would not send. */
     public RawKafkaClient connect(int nodeId) throws IOException {
         var client = new RawKafkaClient(node(nodeId).kafkaPort());
@@ -116,6 +143,7 @@ public final class KafkaCluster implements BeforeAllCallback, AfterEachCallback,
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
         nodes.beforeAll(context);
+        NodeFixture.awaitAllLive(IntStream.rangeClosed(1, count).mapToObj(nodes::node).toList());
     }
 
     @Override

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import jdk.jfr.consumer.RecordingStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,7 +62,7 @@ final class SingleMemberTest {
     void restartedLeaderDoesNotResumeItsOpenSegmentUntilItIsRolledOver() {
         RaftMetadata node = start();
         await(node.propose(new CreateTopic("logs", Placement.single(1))));
-        Awaitility.await().until(() -> verdict(node) instanceof LeaseVerdict.Held);
+        Members.eventually(() -> verdict(node) instanceof LeaseVerdict.Held);
         await(node.close());
 
         RaftMetadata again = start();
@@ -78,7 +77,7 @@ final class SingleMemberTest {
                                 7,
                                 CursorPosition.START,
                                 Placement.single(1))));
-        Awaitility.await().until(() -> verdict(again) instanceof LeaseVerdict.Held);
+        Members.eventually(() -> verdict(again) instanceof LeaseVerdict.Held);
         assertThat(again.view().topic("logs").orElseThrow().sealedCounts()).containsEntry(1, 7L);
         await(again.close());
     }
@@ -100,7 +99,7 @@ final class SingleMemberTest {
         lastLeader.setAccessible(true);
         stepDown.invoke(node, term, false, Status.OK());
         lastLeader.setLong(node, Long.MAX_VALUE);
-        Awaitility.await().until(() -> member.status().term() > term);
+        Members.eventually(() -> member.status().term() > term);
         await(member.propose(new CreateTopic("logs", Placement.single(1))));
         await(member.close());
     }
@@ -114,7 +113,7 @@ final class SingleMemberTest {
             recording.enable("jdk.ExecutionSample").withPeriod(Duration.ofMillis(10));
             recording.onEvent("jdk.ExecutionSample", sample -> sampled.countDown());
             recording.startAsync();
-            Awaitility.await().until(() -> isSampledWhileBusy(sampled));
+            Members.eventually(() -> isSampledWhileBusy(sampled));
         }
         await(node.close());
     }

@@ -130,8 +130,12 @@ class ToolApisTest {
         var producer = CLUSTER.producer();
         producer.send(new ProducerRecord<>("sized", 0, "key", "x".repeat(10_000))).get();
 
-        assertThat(sizeOn(1, written)).isBetween(10_000L, 11_000L);
-        assertThat(sizeOn(2, written)).isBetween(10_000L, 11_000L);
+        Awaitility.await()
+                .untilAsserted(
+                        () -> {
+                            assertThat(sizeOn(1, written)).isBetween(10_000L, 11_000L);
+                            assertThat(sizeOn(2, written)).isBetween(10_000L, 11_000L);
+                        });
         assertThat(sizeOn(3, empty)).isLessThan(1_000L);
         assertThat(directoryOf(3).replicaInfos()).doesNotContainKey(written);
         assertThat(directoryOf(3).usableBytes().orElseThrow())

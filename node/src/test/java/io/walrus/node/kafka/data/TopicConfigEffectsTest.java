@@ -70,7 +70,7 @@ final class TopicConfigEffectsTest {
         }
 
         assertThat(produce(topic, numbered).logAppendTimeMs()).isEqualTo(told.get(0));
-        List<ConsumerRecord<String, String>> seen = consume(topic, 4);
+        List<ConsumerRecord<String, String>> seen = CLUSTER.consume(topic, 4);
         assertThat(seen).extracting(ConsumerRecord::timestamp).isEqualTo(told).doesNotContain(1L);
         assertThat(seen)
                 .extracting(ConsumerRecord::timestampType)
@@ -85,7 +85,7 @@ final class TopicConfigEffectsTest {
                 .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
         assertThat(produce(topic, tiny(RecordCommand.BATCH_RECORDS_MAX)).errorCode()).isZero();
 
-        assertThat(consume(topic, RecordCommand.BATCH_RECORDS_MAX).size())
+        assertThat(CLUSTER.consume(topic, RecordCommand.BATCH_RECORDS_MAX).size())
                 .isEqualTo(RecordCommand.BATCH_RECORDS_MAX);
     }
 
@@ -208,20 +208,5 @@ final class TopicConfigEffectsTest {
                 .next()
                 .partitionResponses()
                 .get(0);
-    }
-
-    private static List<ConsumerRecord<String, String>> consume(String topic, int count) {
-        var consumer = CLUSTER.consumer("max.poll.records", count);
-        consumer.assign(List.of(new TopicPartition(topic, 0)));
-        var records = new ArrayList<ConsumerRecord<String, String>>();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .pollInSameThread()
-                .until(
-                        () -> {
-                            consumer.poll(Duration.ofMillis(100)).forEach(records::add);
-                            return records.size() >= count;
-                        });
-        return records;
     }
 }
