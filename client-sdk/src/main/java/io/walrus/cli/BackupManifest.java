@@ -31,6 +31,21 @@ import java.util.zip.Checksum;
  * One snapshot: everything except the entries, and which blocks hold those. The file has a header
  * line, one line for each partition, and a last line with the checksum of the others.
  *
+ * <ul>
+ *   <li>first: {@code walrus_backup} (the format version, 2), the {@code id} and start {@code time}
+ *       of the run, and {@code cluster}, as {@code CATALOG} returns it.
+ *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} returns it, and {@code blocks},
+ *       which maps each segment number to its blocks in order. A block is {@code [sha256, bytes,
+ *       entries]}, followed by {@code file} and {@code position} if it came from a data file.
+ *   <li>last: {@code crc32c}, the checksum of all earlier lines.
+ * </ul>
+ *
+ * <p>In format 1, {@code manifest.jsonl} is the only manifest. Its blocks are {@code [file,
+ * position, bytes, entries, crc32c]}, and the data files hold blocks without headers. The first new
+ * snapshot copies that manifest unchanged into {@code snapshots}. If one of its blocks is later
+ * copied into a pack, the header has the SHA-256 of the text {@code CRC FILE POSITION}, with the
+ * CRC in eight hexadecimal digits.
+ *
  * @param number the number of the snapshot in its directory, which is not part of the file
  * @param id differs for every run, so that a restore cannot be resumed with another snapshot
  * @param time when the run began

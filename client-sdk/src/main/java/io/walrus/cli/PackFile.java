@@ -21,6 +21,9 @@ import java.util.zip.CRC32C;
  *                                                        '------- the index ----'
  * header: | 32 bytes key | i32 length of the block |
  * </pre>
+ *
+ * <p>The key is the SHA-256 of the block. Each entry of a block has a 4-byte length, followed by
+ * the append time (8 bytes, big-endian) and the stored entry; the length includes the time.
  */
 final class PackFile implements AutoCloseable {
 

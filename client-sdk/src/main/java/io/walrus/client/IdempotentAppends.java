@@ -22,6 +22,13 @@ import java.util.random.RandomGenerator;
  * Appends that are sent again until there is a definite answer, and stored once, with a {@link
  * TopicProducer} for each partition. Any thread may append; producers run on the client's event
  * loop, which is the transport's too.
+ *
+ * <p>After a failure, a producer takes a new id. A server accepts a producer's entries only without
+ * gaps, so refused sequence numbers would block all later ones.
+ *
+ * <p>An unanswered {@code FIND} decides nothing. After a lost connection, later appends wait until
+ * the older segment has reported what it holds, or until the cluster has been unable to answer for
+ * two seconds.
  */
 final class IdempotentAppends {
 

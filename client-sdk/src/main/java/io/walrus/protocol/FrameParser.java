@@ -8,6 +8,8 @@ import io.vertx.core.buffer.Buffer;
  * <p>A frame that lies within one buffer is delivered without copying. A frame that spans buffers
  * is assembled in a new buffer, which grows with the bytes that actually arrive rather than with
  * the announced length. A parser must be used by one connection and one thread.
+ *
+ * <p>A slice keeps the whole buffer alive, so code that stores a payload must copy it.
  */
 public final class FrameParser {
 

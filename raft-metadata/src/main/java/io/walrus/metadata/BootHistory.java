@@ -10,6 +10,10 @@ import java.util.random.RandomGenerator;
  * <p>Boot numbers grow by a random step. A restored copy therefore chooses different numbers from
  * the original, and its history lacks the boots that the original had after the copy was made.
  *
+ * <p>A store's first boot has the number 1, and at each later start its upper and lower 32 bits
+ * grow by random steps, so two copies choose the same number about once in a billion starts. At
+ * most 100 boots are listed.
+ *
  * @param floor every boot up to this one counts as part of the history; 0 for a new store
  * @param recent the later boots, in ascending order
  */

@@ -1,7 +1,25 @@
 /**
- * One node beside other servers that keep a log: Redis Streams and NATS JetStream. {@link io.walrus.bench.servers.ServersBench}
- * is the entry point. All three are driven in the same way, by blocking sockets that speak each one's protocol, so that no
- * client library is measured. A server is a {@link io.walrus.bench.servers.LogServer}, a row is a {@link
+ * One node beside other servers that keep a log: Redis Streams and NATS JetStream. {@link
+ * io.walrus.bench.servers.ServersBench} is the entry point. All three are driven in the same way,
+ * by blocking sockets that speak each one's protocol, so that no client library is measured. A
+ * server is a {@link io.walrus.bench.servers.LogServer}, a row is a {@link
  * io.walrus.bench.servers.ServerRow}.
+ *
+ * <ul>
+ *   <li>In {@code pipelined}, one connection keeps 1,000 appends of 100 bytes in flight.
+ *   <li>In {@code connections}, ten connections each keep 100 appends of 1 KiB in flight, to a
+ *       topic of their own.
+ *   <li>In {@code consuming}, one consumer reads a million entries of 100 bytes, up to 2,000 per
+ *       request (5,000 for JetStream).
+ *   <li>In {@code groups}, ten workers each take 100 entries of 1 KiB at a time and acknowledge
+ *       them durably. Every entry must be finished.
+ *   <li>In {@code one-in-flight}, one connection appends 100 bytes and waits for the
+ *       acknowledgement.
+ *   <li>In {@code end-to-end}, a producer sends 10,000 entries of 100 bytes per second without
+ *       waiting. Each is timed from its scheduled send time until a consumer has it.
+ * </ul>
+ *
+ * <p>Redis keeps its streams in memory, and does not rewrite its append-only file during a run. The
+ * {@code --warmup} period replaces the node's own warm-up.
  */
 package io.walrus.bench.servers;

@@ -10,6 +10,8 @@ import java.util.function.LongSupplier;
  *
  * <p>It starts at the wall clock, because earlier releases compare stored deadlines with theirs.
  * From then on it follows the monotonic clock, so a step of the wall clock moves no deadline.
+ *
+ * <p>If the two differ by more than 5 seconds for a minute, the coordinator starts a new segment.
  */
 final class GroupClock {
 

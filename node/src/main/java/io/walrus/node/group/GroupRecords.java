@@ -28,6 +28,31 @@ import java.util.List;
  * <p>Each segment of the topic begins with a snapshot and as many pending entries and further
  * records as it announces. So the newest segment in which these are complete is all that has to be
  * read.
+ *
+ * <p>A difference is zigzag-encoded, and the first is taken from 0. In kind 2, "deliveries and who
+ * has it" is twice the deliveries, plus 1 if a worker holds the entry; entries with the same key
+ * appear in order, and the first is not blocked. If a snapshot lacks its last field, all dead
+ * letters before {@code next} count as unlisted.
+ *
+ * <p>The kinds of change are:
+ *
+ * <ul>
+ *   <li>0, taken: A new entry is blocked instead if a pending entry has the same key.
+ *   <li>1, acknowledged: For an entry that is not pending, it means that the entry's dead letter
+ *       must not be redriven.
+ *   <li>2, given back
+ *   <li>3, extended: With a count of 0, it records the coordinator's current time.
+ *   <li>4, dead: Among a snapshot's additional records, it lists the current dead letters.
+ *   <li>5, redriven
+ *   <li>6, dead letters redriven up to this place: It is still read, but no longer written.
+ *   <li>7, entries skipped up to this place: The time field holds the number of missed entries.
+ *       With a count of 0, it records the group's requested starting place instead.
+ *   <li>8, deliveries that do not count: The time field holds the number of deliveries.
+ *   <li>9, moved: The group continues at this place, and drops its pending entries.
+ * </ul>
+ *
+ * <p>A pending entry that was removed or lost is recorded as acknowledged, followed by a type 7
+ * change with the number of missed entries.
  */
 final class GroupRecords {
 

@@ -6,6 +6,9 @@
  * topic, and has the conclusion agreed to. Each node then deletes its own copies, which is the task
  * of {@link io.walrus.node.segment.RemovedSegments}.
  *
+ * <p>When clocks disagree, entries are kept. A node cannot distinguish a faulty clock jump from a
+ * correction, such as the one after a suspended machine resumes.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.retention;

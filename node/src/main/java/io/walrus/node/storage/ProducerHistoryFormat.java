@@ -23,6 +23,9 @@ import java.util.Map;
  *
  * The producers fill the remaining bytes, the most recent one first. A run's first sequence number
  * is its gap plus the end of the previous run, or plus the forgotten end for the first run.
+ *
+ * <p>A run is a range of consecutive sequence numbers at consecutive offsets. A producer counts as
+ * seen at the greatest possible time until a node with a confirmed clock dates it.
  */
 public final class ProducerHistoryFormat {
 

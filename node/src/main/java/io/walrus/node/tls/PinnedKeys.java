@@ -12,6 +12,9 @@ import javax.net.ssl.X509TrustManager;
  *
  * <p>An ordinary trust store would treat each certificate as an authority, and accept whatever it
  * has issued. Comparing keys also accepts a certificate that was renewed with the same key.
+ *
+ * <p>The issuer in a full-chain file may be public. The price of pinning is that a renewal with a
+ * new key takes several steps.
  */
 final class PinnedKeys implements X509TrustManager {
 

@@ -6,6 +6,9 @@
  * io.walrus.node} calls it. A new part is created and connected here, and does its work in a
  * package of its own.
  *
+ * <p>The client port opens last. A port or directory that is in use is reported before anything has
+ * changed.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.wiring;

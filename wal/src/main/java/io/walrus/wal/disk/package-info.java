@@ -8,6 +8,9 @@
  * an {@code IOException}. An interrupt of the calling thread never closes a file. Never: interprets
  * a byte, caches, or retries.
  *
+ * <p>An interrupt would close a {@code FileChannel} for every thread, and {@code vertx.close()}
+ * interrupts worker threads.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.wal.disk;

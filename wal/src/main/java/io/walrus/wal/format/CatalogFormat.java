@@ -22,6 +22,22 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * All numbers are little-endian.
+ *
+ * <p>The kinds of record are:
+ *
+ * <ul>
+ *   <li>1: The topic is created with this name. Topic ids are never reused.
+ *   <li>2: The topic is sealed, and {@code number} is its end offset.
+ *   <li>3: The topic's entries before the offset {@code number} are removed.
+ *   <li>4: The topic and its cursors are deleted.
+ *   <li>5: The cursor with this name gets the slot {@code number}.
+ * </ul>
+ *
+ * <p>{@code durable} is the sequence number up to which the catalog was on disk when the record was
+ * written. If that part is damaged, or a used directory has no catalog, the log refuses to open.
+ * Damage after that part is attributed to a power cut, and the file is rewritten. The catalog
+ * reserves 12 KiB, plus 192 bytes per topic, so that topics can be deleted, sealed and truncated on
+ * a full disk.
  */
 public final class CatalogFormat {
 

@@ -20,6 +20,9 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * All numbers are little-endian.
+ *
+ * <p>If both copies of a slot are damaged, that cursor fails until it is set again. If synced bytes
+ * are missing, the engine reports an error instead of resetting cursors to offset 0.
  */
 public final class CursorSlotFormat {
 

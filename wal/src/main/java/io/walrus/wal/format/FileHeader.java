@@ -20,6 +20,10 @@ import java.util.zip.CRC32C;
  * The first crc covers bytes 0 to 48. The last three fields are the {@link Mark}: the one part that
  * changes, with a crc of its own over the two before it.
  *
+ * <p>A topic's files grow fourfold from 16 KiB to {@code fileBytes} (64 MiB), and a frame that does
+ * not fit gets a file of its own size. A file is trimmed when its topic is sealed or the next file
+ * takes over. After a power cut, it may be shorter than its header says.
+ *
  * @param streamId whose file it is
  * @param seq its number in the stream's chain, from 1
  * @param salt random per file; every frame repeats it, so no other file's frame passes as this

@@ -23,6 +23,8 @@ import java.util.zip.CRC32C;
  * safe and is now damaged from one that a power cut never let reach the disk. {@code flags} 1: the
  * body starts with {@code count} lengths of 4 bytes; 0: the body is the one payload. The CRC32C
  * covers bytes 0 to 44 and the body.
+ *
+ * <p>A frame has at most 2,000 entries in a directory of version 1, and 200,000 from version 2 on.
  */
 public final class FrameFormat {
 

@@ -14,6 +14,9 @@ import java.util.zip.CRC32C;
  * +---------------+-------+-------+---------------+-------+- - - -
  * </pre>
  *
+ * <p>Records start at byte 1024. A file is reused once a checkpoint has synced its contents to the
+ * files of the streams.
+ *
  * @param sequence order of the journal's files; only grows, and changes when a file is used again
  * @param salt random per use; every record repeats it, so nothing of an earlier use passes
  */

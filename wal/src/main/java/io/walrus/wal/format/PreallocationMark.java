@@ -17,6 +17,8 @@ import java.util.zip.CRC32C;
  * {@link FileHeader} over the mark, before any frame, and a sync of the file covers the header. So
  * where the mark is whole, nothing in the file was ever durable, whatever is behind it. One word of
  * 8 bytes: a write of it is there or not, never in part.
+ *
+ * <p>Files of 256 KiB or more are made ahead. Recovery skips them while they have this mark.
  */
 public final class PreallocationMark {
 

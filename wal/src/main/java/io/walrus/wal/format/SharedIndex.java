@@ -20,6 +20,9 @@ import java.util.List;
  * +-------------------------------+-------+-------+---------------+
  * </pre>
  *
+ * <p>The indexes of a full file follow the first entry of the next file. A growing file is also
+ * indexed in steps of 256 records, and its last records are indexed twice when the log is closed.
+ *
  * @param seq the number of the file
  * @param from the start of the range {@code [from, to)} of the shared log's offsets whose records
  *     are all listed

@@ -13,6 +13,13 @@ import java.nio.ByteBuffer;
  * +-------+-------+---------------+---------------+---------------+------- -
  * </pre>
  *
+ * <p>A shared log is a hidden stream with files of up to 16 MiB. The catalog names it {@code
+ * #shared.<n>}, or {@code #reserved.<n>} if it holds the topics that may use the reserve. After
+ * damage, a new shared log takes over.
+ *
+ * <p>Flag 1 marks a batch, and flag 2 a copy that the cleaner made. Flag 4 marks lost entries and
+ * has no body; a count of 0 then means that the end of the topic is unknown.
+ *
  * @param flags {@link FrameFormat#FLAG_BATCH}, {@link #MOVED} and {@link #LOST}
  */
 public record SharedRecord(

@@ -18,6 +18,10 @@ import java.util.List;
  * Replays the journal: each frame to its exact position, each cursor to its slot. The result is
  * synced before the journal is deleted. Replay is idempotent, also after a crash in the middle of
  * it.
+ *
+ * <p>Replay makes one pass over the journal for every {@code openFilesMax} files. A file must stay
+ * open from its first write until its sync, and the journal of 10,000 busy topics refers to more
+ * files than a process may open.
  */
 final class JournalReplay {
 

@@ -24,6 +24,9 @@ import java.util.zip.CRC32C;
  * A batch of entries is ONE frame and is forced before the next frame is written: so at most the
  * last frame can be torn, and it was never acknowledged. Taking entries back is a frame of its own
  * ({@link #KEEP_TO}), never a cut in the file, so that a crash cannot take more.
+ *
+ * <p>A frame of kind 1 holds entries from {@code index} on. Kind 2 removes the entries above {@code
+ * index}, and kind 3 removes all entries and starts over there.
  */
 public final class LogFormat {
     static final int HEADER_BYTES = 32;
