@@ -4,7 +4,9 @@ import io.walrus.protocol.FrameParser;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,9 @@ public final class NodeMemory {
 
     /** The memory up to which the unanswered requests of a connection count as small. */
     public static final int SMALL_BYTES_MAX = 64 << 10;
+
+    /** For this long after it has read an unusually large entry, the node expects another. */
+    static final long LARGE_ENTRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** What memory is spent on, with its share in sixteenths. */
     public enum Use {
@@ -54,19 +59,30 @@ public final class NodeMemory {
 
     private final Map<Use, MemoryBudget> budgets = new EnumMap<>(Use.class);
     private final RootOwner owner = new RootOwner();
-    private final AtomicLong entryBytesMax;
+    private final LongSupplier clockNanos;
+    private final long usualEntryBytes;
+
+    /** Null until an entry above the usual size is read. */
+    private final AtomicReference<@Nullable LargeEntry> largest = new AtomicReference<>();
+
+    private record LargeEntry(long bytes, long readNanos) {}
+
+    /** Uses the system's clock. */
+    public NodeMemory(long limitBytes, int frameBytesMax) {
+        this(limitBytes, frameBytesMax, System::nanoTime);
+    }
 
     /**
      * @param limitBytes the sum of all shares
      * @param frameBytesMax the longest request, which limits the size of an entry
      */
-    public NodeMemory(long limitBytes, int frameBytesMax) {
+    public NodeMemory(long limitBytes, int frameBytesMax, LongSupplier clockNanos) {
+        this.clockNanos = clockNanos;
         for (Use use : Use.values()) {
             budgets.put(use, new MemoryBudget(limitBytes / 16 * use.sixteenths, owner));
         }
         // A high frame limit alone must not make the node serve one read at a time.
-        entryBytesMax =
-                new AtomicLong(Math.min(frameBytesMax, budget(Use.REPLIES).limitBytes() / 16));
+        usualEntryBytes = Math.min(frameBytesMax, budget(Use.REPLIES).limitBytes() / 16);
     }
 
     /**
@@ -143,13 +159,28 @@ public final class NodeMemory {
 
     /** The size to expect of an entry that has not been read yet. */
     public long entryBytesMax() {
-        return entryBytesMax.get();
+        LargeEntry entry = largest.get();
+        return entry != null && isRecent(entry) ? entry.bytes() : usualEntryBytes;
     }
 
-    /** Raises {@link #entryBytesMax} if the node has read a larger entry. */
+    /** Raises {@link #entryBytesMax} for a while if the node has read a larger entry. */
     public void noteEntry(long bytes) {
-        if (bytes > entryBytesMax.get()) {
-            entryBytesMax.accumulateAndGet(bytes, Math::max);
+        if (bytes > usualEntryBytes) {
+            largest.updateAndGet(known -> largestAfter(known, bytes));
         }
+    }
+
+    /** Entries of nearly the same size keep the figure up, but much smaller ones let it fall. */
+    private LargeEntry largestAfter(@Nullable LargeEntry known, long bytes) {
+        if (known == null || !isRecent(known)) {
+            return new LargeEntry(bytes, clockNanos.getAsLong());
+        }
+        return bytes > known.bytes() / 2
+                ? new LargeEntry(Math.max(bytes, known.bytes()), clockNanos.getAsLong())
+                : known;
+    }
+
+    private boolean isRecent(LargeEntry entry) {
+        return clockNanos.getAsLong() - entry.readNanos() < LARGE_ENTRY_NANOS;
     }
 }

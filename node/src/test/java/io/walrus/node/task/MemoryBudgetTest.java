@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
@@ -108,6 +109,24 @@ class MemoryBudgetTest {
                                 .mapToLong(use -> memory.budget(use).limitBytes())
                                 .sum())
                 .isEqualTo(16 << 20);
+    }
+
+    @Test
+    void expectedEntrySizeFallsAgainAfterALargeRead() {
+        var nanos = new AtomicLong();
+        var memory = new NodeMemory(256 << 20, 1 << 20, nanos::get);
+
+        memory.noteEntry(16 << 20);
+        nanos.addAndGet(NodeMemory.LARGE_ENTRY_NANOS - 1);
+        memory.noteEntry(15 << 20);
+        nanos.addAndGet(NodeMemory.LARGE_ENTRY_NANOS - 1);
+        memory.noteEntry(2 << 20);
+        assertThat(memory.entryBytesMax()).isEqualTo(16 << 20);
+
+        nanos.incrementAndGet();
+        assertThat(memory.entryBytesMax()).isEqualTo(1 << 20);
+        memory.noteEntry(2 << 20);
+        assertThat(memory.entryBytesMax()).isEqualTo(2 << 20);
     }
 
     @Test
