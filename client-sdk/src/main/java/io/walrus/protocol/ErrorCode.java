@@ -12,7 +12,10 @@ public enum ErrorCode {
     BAD_REQUEST(false, false),
     /** The verb is unknown. Verbs are case-sensitive. */
     NO_COMMAND(false, false),
-    /** This server does not support the verb. */
+    /**
+     * The request needs a feature that this node or another member lacks, or a feature level that
+     * the cluster has not reached. It fails again until the cluster is upgraded.
+     */
     UNSUPPORTED(false, false),
     /** The frame has a length of 0. The connection is closed after the reply. */
     EMPTY_FRAME(false, false),

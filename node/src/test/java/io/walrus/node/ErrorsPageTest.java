@@ -26,4 +26,18 @@ class ErrorsPageTest {
                 .filteredOn(code -> code != ErrorCode.UNRECOGNISED)
                 .allSatisfy(code -> assertThat(table).contains("`" + code.name() + "`"));
     }
+
+    @Test
+    void javadocOfUnsupportedNamesTheSameCauseAsThePages() throws IOException {
+        String source =
+                Files.readString(
+                        Path.of(System.getProperty("walrus.root", ".."))
+                                .resolve(
+                                        "client-sdk/src/main/java/io/walrus/protocol/ErrorCode.java"));
+        int end = source.indexOf("UNSUPPORTED(");
+        String javadoc =
+                source.substring(source.lastIndexOf("/**", end), end).replaceAll("[\\s*]+", " ");
+
+        assertThat(javadoc).contains("another member", "feature level", "upgraded");
+    }
 }
