@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * with the same key one at a time, in order. The durable event bus reads such an entry as a message
  * whose body is the payload.
  *
- * <p>A {@link TopicRecord} stores its key beside the payload instead, where Kafka clients see it
- * too.
+ * <p>New programs should use the key of a {@link TopicRecord} instead, which leaves the payload
+ * alone and which Kafka clients see too.
  */
 @SuppressWarnings("exports")
 public record KeyedEntry(String key, Buffer payload) {

@@ -14,9 +14,11 @@ import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.client.bus.DurableDeliveryOptions;
 import io.walrus.client.bus.DurableEventBus;
 import io.walrus.client.bus.DurableEventBusOptions;
 import io.walrus.client.bus.DurableMessage;
+import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -213,6 +215,36 @@ class DurableEventBusTest {
         consume("orders", this::note);
 
         assertThat(NodeFixture.await(group.state()).getInteger("max_deliveries")).isEqualTo(77);
+    }
+
+    @Test
+    void keyIsTheRecordKeyAndPositionIsTheTopicOffset() {
+        // The first record enables records, if the cluster started without them.
+        NodeFixture.await(
+                client.register("orders")
+                        .compose(
+                                done ->
+                                        client.appendRecord(
+                                                "orders", TopicRecord.of("16", "from Kafka"))));
+        put("orders", "{\"codec\":\"string\",\"key\":\"17\"}\nfrom a release");
+        NodeFixture.await(
+                bus.send("orders", "from the bus", new DurableDeliveryOptions().setKey("18")));
+        NodeFixture.await(bus.send("orders", "without a key"));
+
+        consume(
+                "orders",
+                message ->
+                        Future.succeededFuture(
+                                seen.add(
+                                        "%d %s %s"
+                                                .formatted(
+                                                        message.topicOffset(),
+                                                        message.key(),
+                                                        message.stored().record().key()))));
+
+        await().until(() -> seen.size() == 4);
+        assertThat(seen)
+                .containsExactlyInAnyOrder("0 16 16", "1 17 null", "2 18 18", "3 null null");
     }
 
     private Future<?> note(DurableMessage<Object> message) {

@@ -11,6 +11,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Appends entries in the order of the calls, and creates each topic before its first entry. */
@@ -23,12 +24,14 @@ final class AddressWriter {
 
     private final WalrusClient client;
     private final int partitions;
+    private final RecordKeys keys;
     private final Map<String, OpenTopic> topics = new ConcurrentHashMap<>();
 
     /**
      * @param partitions the number of partitions of a topic that has to be created
      */
-    AddressWriter(WalrusClient client, int partitions) {
+    AddressWriter(WalrusClient client, int partitions, LongSupplier nanoClock) {
+        this.keys = new RecordKeys(client, nanoClock);
         this.client = client;
         this.partitions = partitions;
     }
@@ -75,6 +78,7 @@ final class AddressWriter {
         OpenTopic(String name) {
             this.name = name;
             TopicCreation.topic(client, name, partitions)
+                    .compose(done -> keys.check())
                     .onComplete(done -> created(), exists::fail);
         }
 
@@ -95,10 +99,20 @@ final class AddressWriter {
                     .compose(done -> CallerContext.callFrom(caller, () -> append(entry)));
         }
 
-        private Future<Void> append(TopicRecord entry) {
-            return entry.isPlain()
-                    ? client.put(name, entry.payload())
-                    : client.appendRecord(name, entry).mapEmpty();
+        private Future<Void> append(TopicRecord message) {
+            TopicRecord entry = keys.fit(message);
+            if (entry.isPlain()) {
+                return client.put(name, entry.payload());
+            }
+            try {
+                return client.appendRecord(name, entry).mapEmpty();
+            } catch (UnsupportedOperationException noRecords) {
+                // An application's own WalrusClient need not implement records.
+                if (!entry.withKey(null).isPlain()) {
+                    throw noRecords;
+                }
+                return client.put(name, entry.payload());
+            }
         }
 
         private WalrusClientException tooMany() {

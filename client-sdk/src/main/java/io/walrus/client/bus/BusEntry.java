@@ -39,12 +39,19 @@ record BusEntry(String codec, Target target, MultiMap headers, Buffer body) {
         ALL
     }
 
-    /** This header is stored as a top-level field, where groups look for it. */
+    /** This header is the record key. {@link RecordKeys} explains why the envelope repeats it. */
     static final String KEY = "key";
 
     private static final String CODEC = "codec";
     private static final String SEND = "send";
     private static final String HEADERS = "headers";
+
+    /** Returns the record that stores this message, with the header {@code key} as its key. */
+    TopicRecord toRecord(long notBeforeMillis) {
+        List<String> keys = headers.getAll(KEY);
+        Buffer key = keys.size() == 1 ? Buffer.buffer(keys.get(0)) : null;
+        return new TopicRecord(key, List.of(), TopicRecord.NO_TIME, notBeforeMillis, write());
+    }
 
     Buffer write() {
         var head = new JsonObject().put(CODEC, codec);

@@ -16,7 +16,10 @@ public final class DurableDeliveryOptions extends DeliveryOptions {
     /** Creates options without a key or a delay. */
     public DurableDeliveryOptions() {}
 
-    /** Sets the header {@link DurableEventBus#KEY}, which decides the partition and the order. */
+    /**
+     * Sets the record key, which decides the partition and the order, as the header {@link
+     * DurableEventBus#KEY}.
+     */
     public DurableDeliveryOptions setKey(String key) {
         return set(DurableEventBus.KEY, key);
     }

@@ -13,8 +13,6 @@ import io.walrus.client.TopicGroup;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.bus.BusEntry.Target;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.TopicRecord;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,9 +39,10 @@ public final class DurableEventBus {
     public static final String WORKERS = "workers";
 
     /**
-     * The header that holds a message's key, which decides its partition. If {@link
-     * DurableEventBusOptions#getGroup} enables ordering by key, a message is delivered only after
-     * all earlier messages with the same key have been acknowledged or have become dead letters.
+     * The header that holds a message's key, which is stored as the record key and decides the
+     * partition. If {@link DurableEventBusOptions#getGroup} enables ordering by key, a message is
+     * delivered only after all earlier messages with the same key have been acknowledged or have
+     * become dead letters.
      */
     public static final String KEY = BusEntry.KEY;
 
@@ -70,7 +69,7 @@ public final class DurableEventBus {
         this.client = client;
         this.options = options;
         this.bodies = new MessageBodies(vertx.eventBus());
-        this.writer = new AddressWriter(client, options.getPartitions());
+        this.writer = new AddressWriter(client, options.getPartitions(), System::nanoTime);
     }
 
     /**
@@ -149,9 +148,7 @@ public final class DurableEventBus {
         }
         long notBefore = DurableDeliveryOptions.takeNotBefore(headers, System.currentTimeMillis());
         var entry = new BusEntry(encoded.codec(), target, headers, encoded.body());
-        return writer.write(
-                topicOf(address),
-                new TopicRecord(null, List.of(), TopicRecord.NO_TIME, notBefore, entry.write()));
+        return writer.write(topicOf(address), entry.toRecord(notBefore));
     }
 
     /**

@@ -12,6 +12,7 @@ import io.walrus.client.Place;
 import io.walrus.client.TakenEntry;
 import io.walrus.protocol.StoredRecord;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message from a {@link DurableEventBus}. It is redelivered until it is acknowledged.
@@ -20,6 +21,7 @@ import java.util.function.Function;
  * no longer be running. The message therefore has no reply address, and the body of a reply is
  * discarded. Any thread may reply to the message or fail it.
  */
+@SuppressWarnings("exports")
 public final class DurableMessage<T> implements Message<T> {
 
     private final String address;
@@ -45,10 +47,25 @@ public final class DurableMessage<T> implements Message<T> {
         this.entry = entry;
     }
 
+    /** Returns the message's key, which is also the header {@link DurableEventBus#KEY}, or null. */
+    public @Nullable String key() {
+        return headers.get(DurableEventBus.KEY);
+    }
+
     /**
-     * Returns the message's place in its partition. The place is the same for every delivery, and
+     * Returns the message's offset in its partition. It is the same for every delivery, and
      * together with {@link #partition} it is unique until the topic is deleted, so it can be used
      * to detect duplicates.
+     *
+     * @return the offset, or {@link StoredRecord#NO_OFFSET} if the node does not know it; {@link
+     *     #place} is always known
+     */
+    public long topicOffset() {
+        return entry.topicOffset();
+    }
+
+    /**
+     * Returns the message's segment and its offset in that segment. Prefer {@link #topicOffset}.
      */
     public Place place() {
         return entry.place();
@@ -60,8 +77,8 @@ public final class DurableMessage<T> implements Message<T> {
     }
 
     /**
-     * Returns the record that holds the message, with its topic offset and timestamp. Use it for a
-     * key or header that is not text.
+     * Returns the record that holds the message, with its timestamp. Use it for a key or header
+     * that is not text.
      */
     public StoredRecord stored() {
         return entry.stored();

@@ -5,17 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.CommandTransport;
+import io.walrus.client.KeyedEntry;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +31,9 @@ class AddressWriterTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final Log log = new Log();
-    private final AddressWriter writer = new AddressWriter(WalrusClient.over(vertx, log), 1);
+    private final AtomicLong nanos = new AtomicLong();
+    private final AddressWriter writer =
+            new AddressWriter(WalrusClient.over(vertx, log), 1, nanos::get);
 
     @AfterEach
     void closeVertx() {
@@ -69,6 +78,55 @@ class AddressWriterTest {
         assertThat(log.entries).containsExactly("second");
     }
 
+    @Test
+    void recordKeyIsWrittenOnlyAfterANodeReportsRecords() {
+        log.registered.complete(Reply.ok());
+        TopicRecord message = keyed("two eggs");
+
+        await(writer.write("orders", message));
+        log.hello = "{\"records\":false,\"frame_bytes_max\":1024}";
+        nanos.addAndGet(RecordKeys.RECHECK_NANOS);
+        await(writer.write("orders", message));
+        assertThat(log.entries).hasSize(2).containsOnly(message.payload().toString());
+        assertThat(log.records).isEmpty();
+
+        log.hello = "{\"records\":true,\"frame_bytes_max\":1024}";
+        nanos.addAndGet(RecordKeys.RECHECK_NANOS);
+        Awaitility.await()
+                .until(
+                        () -> {
+                            await(writer.write("orders", message));
+                            return !log.records.isEmpty();
+                        });
+        assertThat(log.records).containsExactly(message);
+    }
+
+    @Test
+    void messageNearTheFrameLimitKeepsOnlyItsEnvelopeKey() {
+        log.registered.complete(Reply.ok());
+        log.hello = "{\"records\":true,\"frame_bytes_max\":1024}";
+        TopicRecord large = keyed("x".repeat(950));
+
+        await(writer.write("orders", large));
+
+        assertThat(log.entries).containsExactly(large.payload().toString());
+    }
+
+    @Test
+    void readersOfValuesStillFindTheKey() {
+        TopicRecord message = keyed("two eggs");
+
+        assertThat(message.key()).hasToString("order-17");
+        assertThat(KeyedEntry.read(message.payload()))
+                .contains(new KeyedEntry("order-17", Buffer.buffer("two eggs")));
+    }
+
+    private static TopicRecord keyed(String body) {
+        MultiMap headers = MultiMap.caseInsensitiveMultiMap().add(BusEntry.KEY, "order-17");
+        return new BusEntry("string", BusEntry.Target.WORKER, headers, Buffer.buffer(body))
+                .toRecord(TopicRecord.NO_TIME);
+    }
+
     private List<Future<Void>> write(int from, int to) {
         List<Future<Void>> written = new ArrayList<>();
         for (int i = from; i < to; i++) {
@@ -81,6 +139,8 @@ class AddressWriterTest {
     private static final class Log implements CommandTransport {
 
         private final List<String> entries = Collections.synchronizedList(new ArrayList<>());
+        private final List<TopicRecord> records = Collections.synchronizedList(new ArrayList<>());
+        private volatile String hello = "{\"frame_bytes_max\":1024}";
         private volatile Promise<Reply> registered = Promise.promise();
 
         @Override
@@ -89,7 +149,13 @@ class AddressWriterTest {
                 entries.add(put.payload().toString());
                 return Future.succeededFuture(Reply.ok());
             }
-            return registered.future();
+            if (command instanceof RecordCommand.Append append) {
+                append.entries().forEach(entry -> records.add(RecordFormat.decode(entry)));
+                return Future.succeededFuture(new Reply.Place(1, 0));
+            }
+            return command instanceof Command.Hello
+                    ? Future.succeededFuture(new Reply.Json(hello))
+                    : registered.future();
         }
 
         @Override
