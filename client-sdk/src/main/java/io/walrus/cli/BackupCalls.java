@@ -1,8 +1,11 @@
 package io.walrus.cli;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.ClientMetrics;
+import io.walrus.client.RetryPolicy;
+import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -32,13 +35,8 @@ final class BackupCalls implements AutoCloseable {
     }
 
     /** The connection and the clock. The cluster simulation replaces them. */
-    interface Link {
-        /** Returns the reply, or an error if there was none. */
-        Reply ask(Command command);
-
-        void pause(long millis);
-
-        long nanoTime();
+    interface Link extends RetryPolicy.Timer {
+        Future<Reply> send(Command command);
 
         /** The number of threads that may call at once. */
         int threads();
@@ -48,21 +46,13 @@ final class BackupCalls implements AutoCloseable {
 
     private record ServerLink(ServerConnection connection) implements Link {
         @Override
-        public Reply ask(Command command) {
-            try {
-                return connection.ask(command);
-            } catch (CliFailure failure) {
-                if (failure.exitCode() != ExitCode.UNREACHABLE
-                        || Thread.currentThread().isInterrupted()) {
-                    throw failure;
-                }
-                return new Reply.Err(ErrorCode.TIMED_OUT, String.valueOf(failure.getMessage()));
-            }
+        public Future<Reply> send(Command command) {
+            return connection.client().send(command);
         }
 
         @Override
-        public void pause(long millis) {
-            connection.pause(millis);
+        public Future<?> pause(long millis) {
+            return connection.timer().pause(millis);
         }
 
         @Override
@@ -124,23 +114,40 @@ final class BackupCalls implements AutoCloseable {
 
     /** Like {@link #call}, but returns the errors that the caller handles. */
     Reply ask(Command command, Set<ErrorCode> handled) {
-        long sinceNanos = link.nanoTime();
-        while (true) {
-            Reply reply = link.ask(command);
-            if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
-                return reply;
-            }
-            if (err.code() == ErrorCode.NO_COMMAND) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
-                        "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
-            }
-            if (link.nanoTime() - sinceNanos > RetryingCalls.patienceNanosAfter(err)) {
-                throw ServerConnection.refused(err);
-            }
-            wasInterrupted = true;
-            link.pause(RetryingCalls.PAUSE_MILLIS);
+        var attempts = new AtomicInteger();
+        Reply reply =
+                ServerConnection.await(
+                        RetryPolicy.REPEATABLE
+                                .send(
+                                        link,
+                                        command,
+                                        same -> {
+                                            if (attempts.getAndIncrement() > 0) {
+                                                wasInterrupted = true;
+                                            }
+                                            return link.send(same);
+                                        })
+                                .recover(BackupCalls::asTimeout));
+        if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
+            return reply;
         }
+        if (err.code() == ErrorCode.NO_COMMAND) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
+        }
+        throw ServerConnection.refused(err);
+    }
+
+    /** A cluster that stops answering during a run fails it with the exit code of a refusal. */
+    private static Future<Reply> asTimeout(Throwable failure) {
+        return failure instanceof WalrusClientException known
+                        && CliFailure.of(known).exitCode() == ExitCode.UNREACHABLE
+                ? Future.succeededFuture(
+                        new Reply.Err(
+                                ErrorCode.TIMED_OUT,
+                                String.valueOf(CliFailure.of(known).getMessage())))
+                : Future.failedFuture(failure);
     }
 
     /** Whether a connection was lost or a request was repeated, as happens when a node restarts. */

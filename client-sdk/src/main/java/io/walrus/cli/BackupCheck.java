@@ -71,7 +71,7 @@ final class BackupCheck {
     private int read(Set<BackupBlock> blocks) throws IOException {
         BlockStore store = directory.blocks();
         int largest = 0;
-        try (var progress = new BackupProgress(streams, "verify", BackupBlock.entriesIn(blocks))) {
+        try (var progress = Progress.ofEntries(streams, "verify", BackupBlock.entriesIn(blocks))) {
             for (BackupBlock block : store.inFileOrder(blocks)) {
                 for (Buffer entry : store.find(block).map(block::decode).orElse(List.of())) {
                     largest = Math.max(largest, entry.length());

@@ -216,7 +216,7 @@ final class BackupRun {
                 found.stream()
                         .mapToLong(part -> part.segments().stream().mapToLong(part::missing).sum())
                         .sum();
-        try (var progress = new BackupProgress(streams, internal ? "groups" : "topics", total)) {
+        try (var progress = Progress.ofEntries(streams, internal ? "groups" : "topics", total)) {
             calls.forEach(found, part -> copy(part, progress));
         }
     }
@@ -275,7 +275,7 @@ final class BackupRun {
      * If retention, a trim or a group's rollover removes a segment first, the copy continues from a
      * new snapshot.
      */
-    private void copy(Part first, BackupProgress progress) throws IOException {
+    private void copy(Part first, Progress progress) throws IOException {
         Part part = first;
         for (int attempt = 1; part != null && !copySegments(part, progress); attempt++) {
             if (attempt == SNAPSHOTS_MAX) {
@@ -290,7 +290,7 @@ final class BackupRun {
     }
 
     /** Returns false if the partition or one of its segments no longer exists. */
-    private boolean copySegments(Part part, BackupProgress progress) throws IOException {
+    private boolean copySegments(Part part, Progress progress) throws IOException {
         var copy = new PartitionCopy(source, store, part);
         if (!copy.copy(earlier(part), options.repairs(), progress)) {
             return false;

@@ -1,10 +1,11 @@
 package io.walrus.cli;
 
+import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -103,16 +104,17 @@ final class FetchCommand implements Runnable {
                 topicOffset == null
                         ? new Place(segment, offset)
                         : ServerConnection.await(connection.client().locate(name, topicOffset));
-        var calls =
-                new RetryingCalls(connection).forTopic(TopicPartitions.idIn(partitions.state()));
-        List<EntryLine> found = new TimedEntries(calls, name, place, 1).read();
-        if (found.isEmpty() || !place.equals(found.get(0).place())) {
+        Optional<Entry> found =
+                EntryQueue.entryAt(
+                        connection.client(), name, TopicPartitions.idIn(partitions.state()), place);
+        if (found.isEmpty()) {
             // A read skips removed entries, whereas FETCH fails with the reason.
             connection.call(new Command.Fetch(name, place.segment(), place.offset()));
             noteEmpty(name);
             return;
         }
-        output.print(root, found.get(0));
+        output.print(
+                root, EntryLine.of(place, found.get().stored(), TopicPartitions.numberIn(name)));
         root.flush();
         root.note("next offset: " + ((topicOffset == null ? offset : topicOffset) + 1));
     }

@@ -38,12 +38,6 @@ record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
                 Math.min(FrameParser.RECORD_BYTES_MAX, json.getInteger("record_bytes_max", 0)));
     }
 
-    boolean admits(Command command) {
-        int margin = Math.min(marginBytes, CommandWriter.marginBytes(command));
-        return CommandWriter.bodyBytesMax(command)
-                <= (margin > 0 ? entryBytesMax() : bytesMax) + margin;
-    }
-
     /** The size of the largest entry that can be imported or restored, without the margin. */
     int entryBytesMax() {
         return Math.max(bytesMax, recordBytesMax);

@@ -1,8 +1,12 @@
 package io.walrus.cli;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.AppendId;
+import io.walrus.client.KeyedEntry;
+import io.walrus.protocol.Partitioner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -14,7 +18,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.UUID;
 
 /**
  * How far an import has come. It lies beside the imported file until the import is complete, and is
@@ -37,7 +40,7 @@ record ImportProgress(
         long entries,
         long checksum,
         int sent,
-        ImportRouting routing,
+        Routing routing,
         Map<Integer, Position> positions) {
 
     /**
@@ -48,14 +51,55 @@ record ImportProgress(
      */
     record Position(long entries, int segment) {}
 
-    static ImportProgress start(String topic, long topicId, ImportRouting routing, int segment) {
-        long producer = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
+    /**
+     * Chooses the partition of an imported entry. The choice depends only on the arguments, so that
+     * a resumed import splits its last batch exactly as the interrupted one did.
+     *
+     * @param partitions the number of partitions to import into
+     * @param repartitions whether keys decide the partition, even for lines that name one
+     */
+    record Routing(int partitions, boolean repartitions) {
+
+        /** Entries without a key stay together in runs, which keeps the requests large. */
+        private static final int RUN_ENTRIES = 1_000;
+
+        /**
+         * @param index how many entries of the input precede this one
+         * @throws IllegalArgumentException if the line names a partition that does not exist
+         */
+        int partitionOf(EntryLine line, long index, String topic) {
+            Integer named = line.partition();
+            if (named != null && !repartitions) {
+                if (named >= partitions) {
+                    throw new IllegalArgumentException(
+                            ("the entry belongs to partition %d, but %s has %s; add partitions with 'walrus"
+                                            + " topic partitions %s N', or use --repartition to choose partitions by key")
+                                    .formatted(
+                                            named,
+                                            topic,
+                                            partitions == 1
+                                                    ? "only partition 0"
+                                                    : "partitions 0 to " + (partitions - 1),
+                                            topic));
+                }
+                return named;
+            }
+            Buffer key = partitions == 1 ? null : KeyedEntry.keyOf(line.record());
+            if (key != null) {
+                return Partitioner.ofKey(key, partitions);
+            }
+            return (int) ((named == null ? index / RUN_ENTRIES : named) % partitions);
+        }
+    }
+
+    static ImportProgress start(String topic, long topicId, Routing routing, int segment) {
+        long producer = AppendId.first(topicId, segment).producer();
         return new ImportProgress(
                 topic, topicId, producer, 0, 0, 0, 0, routing, Map.of(0, new Position(0, segment)));
     }
 
     /** Before a batch is sent. */
-    ImportProgress sending(int count, ImportRouting split, Map<Integer, Position> before) {
+    ImportProgress sending(int count, Routing split, Map<Integer, Position> before) {
         return new ImportProgress(
                 topic,
                 topicId,
@@ -104,7 +148,7 @@ record ImportProgress(
                     json.getLong("entries"),
                     json.getLong("checksum"),
                     json.getInteger("sent"),
-                    new ImportRouting(
+                    new Routing(
                             Math.max(1, json.getInteger("partitions", 1)),
                             json.getBoolean("repartitions", false)),
                     positions);

@@ -41,7 +41,7 @@ final class PartitionCopy {
      * @param earlier the partition in the previous snapshot
      * @param comparesAll whether each reused block is compared with the cluster
      */
-    boolean copy(Part earlier, boolean comparesAll, BackupProgress progress) throws IOException {
+    boolean copy(Part earlier, boolean comparesAll, Progress progress) throws IOException {
         for (Segment segment : part.segments()) {
             Map<Long, BackupBlock> candidates = earlier.blocksByOffset(segment);
             boolean isProven =

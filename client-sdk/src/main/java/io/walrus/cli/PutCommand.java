@@ -1,6 +1,9 @@
 package io.walrus.cli;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.TopicWriter;
+import io.walrus.client.TopicWriterOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.RecordCommand;
@@ -13,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -40,6 +44,10 @@ final class PutCommand implements Runnable {
 
     private static final String STANDARD_INPUT = "-";
     private static final int BATCH_MAX = Command.BATCH_ENTRIES_MAX;
+
+    /** Half of what a frame may hold by default, so that a batch and its header fit. */
+    private static final int BATCH_BYTES_MAX = LineSource.LINE_BYTES_MAX / 2;
+
     private static final char REPLACEMENT = '\ufffd';
 
     @ParentCommand private WalrusCommand root;
@@ -96,7 +104,7 @@ final class PutCommand implements Runnable {
         if (file != null) {
             putFile(name);
         } else if (STANDARD_INPUT.equals(data)) {
-            putAll(name, root.streams().in(), PutProgress.UNKNOWN_BYTES, "standard input");
+            putAll(name, root.streams().in(), Progress.UNKNOWN_BYTES, "standard input");
         } else {
             putOne(root, connect(name), name, options.record(dataBytes()));
         }
@@ -232,28 +240,88 @@ final class PutCommand implements Runnable {
             InputStream in,
             long sizeBytes,
             String source) {
-        String account;
-        try (PutProgress progress = PutProgress.to(root.streams(), sizeBytes)) {
-            LinePutter putter =
-                    new LinePutter(
-                            connection.client(), name, progress, batch == null ? 1 : batch, pace());
-            var atSignal = new ShutdownHook(() -> root.note(putter.account()), 0);
+        var tally = new PutTally();
+        int batchLines = batch == null ? 1 : batch;
+        TopicWriter writer =
+                connection
+                        .client()
+                        .writer(
+                                name,
+                                new TopicWriterOptions()
+                                        .setBatchEntriesMax(batchLines)
+                                        .setBatchBytesMax(BATCH_BYTES_MAX)
+                                        .setQueueBytesMax(batchLines == 1 ? 1 << 20 : 4 << 20)
+                                        // A batch is flushed as soon as the input has no further
+                                        // line.
+                                        .setLingerMillis(Integer.MAX_VALUE));
+        var atSignal = new ShutdownHook(() -> root.note(tally.toString()), 0);
+        try (Progress progress = Progress.ofInput(root.streams(), "put", sizeBytes)) {
+            LineSource lines = input.lines(in, root::note);
+            Optional<String> invalid;
             try {
-                putter.putAll(input.lines(in, root::note), options);
-            } catch (IOException failure) {
+                invalid = write(lines, writer, batchLines, tally, progress);
+            } finally {
+                ServerConnection.await(writer.end().otherwiseEmpty());
+            }
+            tally.check();
+            if (invalid.isPresent()) {
                 throw new CliFailure(
                         ExitCode.REFUSED,
-                        "cannot read "
-                                + source
-                                + ": "
-                                + failure.getMessage()
-                                + "; "
-                                + putter.account());
-            } finally {
-                atSignal.close();
+                        tally + "; line " + lines.lineNumber() + ": " + invalid.get());
             }
-            account = putter.account();
+        } catch (IOException failure) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "cannot read " + source + ": " + failure.getMessage() + "; " + tally);
+        } finally {
+            atSignal.close();
         }
-        root.note(account);
+        root.note(tally.toString());
+    }
+
+    /** Writes lines until one fails, and returns what is wrong with the last if it is invalid. */
+    private Optional<String> write(
+            LineSource lines, TopicWriter writer, int batchLines, PutTally tally, Progress progress)
+            throws IOException {
+        RateLimiter pace = pace();
+        int gathered = 0;
+        for (byte[] line = lines.next(); line != null; line = lines.next()) {
+            if (gathered == 0) {
+                pace.await(0);
+            }
+            if (writer.writeQueueFull()) {
+                ServerConnection.await(
+                        Future.future(room -> writer.drainHandler(drained -> room.tryComplete())));
+            }
+            if (tally.hasFailed()) {
+                break;
+            }
+            if (options.skips(line)) {
+                tally.skipped();
+            } else {
+                TopicRecord record;
+                try {
+                    record = options.record(line);
+                } catch (IllegalArgumentException invalid) {
+                    return Optional.of(invalid.getMessage());
+                }
+                long number = lines.lineNumber();
+                int bytes = line.length + 1;
+                tally.sent();
+                writer.writeRecord(record)
+                        .onComplete(
+                                done -> {
+                                    tally.settled(number, done.cause());
+                                    progress.step(bytes);
+                                });
+                gathered++;
+            }
+            if (gathered == batchLines || !lines.hasMoreNow()) {
+                writer.flush();
+                pace.await(gathered);
+                gathered = 0;
+            }
+        }
+        return Optional.empty();
     }
 }

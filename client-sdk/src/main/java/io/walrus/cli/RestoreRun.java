@@ -229,7 +229,7 @@ final class RestoreRun {
                                                 .map(segment -> Map.entry(part, segment)))
                         .toList();
         try (var progress =
-                new BackupProgress(
+                Progress.ofEntries(
                         streams, "restore", parts.stream().mapToLong(Part::entries).sum())) {
             calls.forEach(segments, one -> load(one.getKey(), one.getValue(), progress));
         }
@@ -239,7 +239,7 @@ final class RestoreRun {
      * Each reply says where to continue, which is further on in a resumed restore and further back
      * after a failure.
      */
-    private void load(Part part, Segment segment, BackupProgress progress) throws IOException {
+    private void load(Part part, Segment segment, Progress progress) throws IOException {
         var reader = new SegmentCursor(part.blocksByOffset(segment));
         int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
         long offset = 0;

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.walrus.client.ClientMetrics;
+import io.walrus.client.RetryPolicy;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
@@ -25,7 +26,6 @@ final class ServerConnection implements AutoCloseable {
     private final WalrusClientOptions options;
     private final WalrusClient client;
     private final FrameLimit frameLimit;
-    private volatile boolean serverHasPrefix = true;
 
     ServerConnection(WalrusClientOptions options) {
         this(options, new FrameLimit(options.getFrameBytesMax(), 0));
@@ -60,6 +60,20 @@ final class ServerConnection implements AutoCloseable {
         return withLimit(limit, options.getMetrics());
     }
 
+    /** Like {@link #withLimit}, for {@link WalrusClient#appendOnce}. */
+    ServerConnection forImport(FrameLimit limit) {
+        // Such a client gives each attempt half of its timeout.
+        int timeoutMillis =
+                (int) Math.min(Integer.MAX_VALUE, 2L * options.getRequestTimeoutMillis());
+        return new ServerConnection(
+                new WalrusClientOptions(options)
+                        .setFrameBytesMax(limit.bytesMax())
+                        .setStoredOnce(true)
+                        .setStraightToLeaders(false)
+                        .setRequestTimeoutMillis(timeoutMillis),
+                limit);
+    }
+
     ServerConnection withLimit(FrameLimit limit, ClientMetrics metrics) {
         return new ServerConnection(
                 new WalrusClientOptions(options)
@@ -92,8 +106,12 @@ final class ServerConnection implements AutoCloseable {
 
     /** Like {@link #call(Command)}, for the topic with that id only; 0 stands for any. */
     Reply call(long topicId, Command.OnTopic command) {
-        Reply reply = await(send(topicId, command));
+        Reply reply = ask(topicId == 0 ? command : new PinnedCommand(topicId, 0, command));
         if (reply instanceof Reply.Err err) {
+            if (topicId != 0 && err.code() == ErrorCode.NO_COMMAND) {
+                // The server may be too old for the id.
+                return call(command);
+            }
             throw refused(err);
         }
         return reply;
@@ -105,32 +123,8 @@ final class ServerConnection implements AutoCloseable {
                 .getLong("topic_id", 0L);
     }
 
-    /**
-     * Sends a command for the topic with that id only. The id is left out if it is 0, if the server
-     * is too old for it, or if the frame has no room for it.
-     */
-    Future<Reply> send(long topicId, Command.OnTopic command) {
-        if (topicId == 0 || !serverHasPrefix) {
-            return client.send(command);
-        }
-        var pinned = new PinnedCommand(topicId, 0, command);
-        if (!frameLimit.admits(pinned)) {
-            return client.send(command);
-        }
-        return client.send(pinned)
-                .compose(
-                        reply ->
-                                isNoCommand(reply)
-                                        ? client.send(command)
-                                                .onSuccess(
-                                                        plain ->
-                                                                serverHasPrefix =
-                                                                        isNoCommand(plain))
-                                        : Future.succeededFuture(reply));
-    }
-
-    private static boolean isNoCommand(Reply reply) {
-        return reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND;
+    RetryPolicy.Timer timer() {
+        return RetryPolicy.Timer.of(vertx);
     }
 
     /** Sends a command and waits for its reply, ERR included. */
@@ -140,7 +134,7 @@ final class ServerConnection implements AutoCloseable {
 
     /** Waits a moment. */
     void pause(long millis) {
-        await(vertx.timer(millis, java.util.concurrent.TimeUnit.MILLISECONDS).mapEmpty());
+        await(timer().pause(millis));
     }
 
     static CliFailure refused(Reply.Err err) {

@@ -5,7 +5,6 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +34,11 @@ final class TailCommand implements Runnable {
     /** Some minutes: a server that restarts is waited for. */
     private static final int FOLLOWING_RETRIES_MAX = 1_500;
 
-    private static final Duration FOREVER = Duration.ofDays(36_500);
+    /** The partitions that are merged share this buffer, within the limits for one read. */
+    private static final int MERGED_BYTES_MAX = 8 << 20;
+
+    private static final int READ_BYTES_MIN = 1 << 10;
+    private static final int READ_BYTES_MAX = 256 << 10;
 
     @ParentCommand private WalrusCommand root;
     @Spec private CommandSpec spec;
@@ -106,7 +109,11 @@ final class TailCommand implements Runnable {
                                 ? word.in(connection.client(), name)
                                 : TopicEnd.ofEach(connection, partitions).get(name).back(last());
                 printStream(
-                        connection, partitions, new TopicReaderOptions().setStart(first), wanted);
+                        connection,
+                        partitions,
+                        new TopicReaderOptions().setStart(first),
+                        0,
+                        wanted);
             }
         } finally {
             root.flush();
@@ -145,7 +152,8 @@ final class TailCommand implements Runnable {
         if (word != null) {
             word.checkAppliesTo(partitions);
         }
-        var ranges = new ArrayList<MergedEntries.Range>();
+        var starts = new HashMap<Integer, Place>();
+        var ends = new HashMap<Integer, Place>();
         long candidates = 0;
         for (Map.Entry<String, TopicEnd> each :
                 TopicEnd.ofEach(connection, partitions).entrySet()) {
@@ -156,32 +164,28 @@ final class TailCommand implements Runnable {
                             : word.isEnd()
                                     ? end.place()
                                     : word.in(connection.client(), each.getKey());
-            ranges.add(
-                    new MergedEntries.Range(
-                            each.getKey(), TopicPartitions.idIn(end.state()), start, end.place()));
+            starts.put(starts.size(), start);
+            ends.put(ends.size(), end.place());
             candidates += end.entriesFrom(start);
         }
         // Any partition may hold all of the last N entries, so N were read from each.
         long surplus = word == null ? candidates - last() : 0;
-        var merged = new MergedEntries(connection, ranges, root::note);
-        long left = wanted;
-        for (Optional<EntryLine> entry; left > 0 && (entry = merged.next()).isPresent(); ) {
-            if (surplus-- <= 0) {
-                output.print(root, entry.get());
-                left--;
-            }
-        }
+        int readBytes =
+                Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, MERGED_BYTES_MAX / ends.size()));
+        var stored =
+                new TopicReaderOptions().setStarts(starts).setEnds(ends).setReadBytesMax(readBytes);
+        long left = wanted - printStream(connection, partitions, stored, surplus, wanted);
         if (isFollowing && left > 0) {
-            Map<Integer, Place> ends = new HashMap<>();
-            ranges.forEach(range -> ends.put(ends.size(), range.end()));
-            printStream(connection, partitions, new TopicReaderOptions().setStarts(ends), left);
+            printStream(connection, partitions, new TopicReaderOptions().setStarts(ends), 0, left);
         }
     }
 
-    private void printStream(
+    /** Skips some entries, prints the next ones, and returns how many it has printed. */
+    private long printStream(
             ServerConnection connection,
             TopicPartitions partitions,
             TopicReaderOptions start,
+            long skipped,
             long wanted) {
         TopicReader reader =
                 connection
@@ -197,21 +201,27 @@ final class TailCommand implements Runnable {
                         root.note(
                                 "%,d entries were removed by the topic's retention rule or given up; resuming after them"
                                         .formatted(missed)));
+        boolean mayIdle = untilIdle != null && start.getEnds().isEmpty();
+        long printed = 0;
         try (EntryQueue entries = new EntryQueue(reader)) {
-            for (long printed = 0; printed < wanted; printed++) {
+            for (long read = 0; printed < wanted; read++) {
                 if (entries.isEmpty()) {
                     root.flush();
                 }
-                Optional<Entry> entry = entries.take(untilIdle == null ? FOREVER : untilIdle);
+                Optional<Entry> entry = mayIdle ? entries.take(untilIdle) : entries.take();
                 if (entry.isEmpty()) {
-                    return;
+                    break;
                 }
-                output.print(
-                        root,
-                        entry.get(),
-                        partitions.showsPartition() || entry.get().partition() > 0);
+                if (read >= skipped) {
+                    output.print(
+                            root,
+                            entry.get(),
+                            partitions.showsPartition() || entry.get().partition() > 0);
+                    printed++;
+                }
             }
         }
+        return printed;
     }
 
     private CommandLine.ParameterException usage(String message) {

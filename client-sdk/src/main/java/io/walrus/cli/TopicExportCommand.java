@@ -1,7 +1,11 @@
 package io.walrus.cli;
 
+import io.walrus.client.Entry;
 import io.walrus.client.Place;
+import io.walrus.client.RetryPolicy;
+import io.walrus.client.TopicReader;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
@@ -11,7 +15,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -41,6 +47,7 @@ import picocli.CommandLine.Spec;
 final class TopicExportCommand implements Runnable {
 
     private static final String STANDARD_OUTPUT = "-";
+    private static final int READ_BYTES_MAX = 1 << 20;
 
     @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
@@ -72,9 +79,9 @@ final class TopicExportCommand implements Runnable {
     /**
      * One partition, and the range of it that is exported.
      *
-     * @param calls bound to the partition that had the name when the export began
+     * @param topicId of the partition that had the name when the export began
      */
-    private record Range(String name, RetryingCalls calls, Place start, Place end) {}
+    private record Range(String name, long topicId, Place start, Place end) {}
 
     @Override
     public void run() {
@@ -94,6 +101,7 @@ final class TopicExportCommand implements Runnable {
                 OutputStream out = group.root().streams().out();
                 GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
                 write(
+                        connection,
                         ranges(connection, partitions, start, Map.of()),
                         zipped == null ? out : zipped);
                 if (zipped != null) {
@@ -151,7 +159,7 @@ final class TopicExportCommand implements Runnable {
             if (end.isTorn()) {
                 group.root().note("removed the incomplete end of " + file);
             }
-            write(ranges, target.out());
+            write(connection, ranges, target.out());
         }
     }
 
@@ -167,12 +175,10 @@ final class TopicExportCommand implements Runnable {
                 .states(connection)
                 .forEach(
                         (name, state) -> {
-                            RetryingCalls calls =
-                                    new RetryingCalls(connection)
-                                            .forTopic(TopicPartitions.idIn(state));
+                            long topicId = TopicPartitions.idIn(state);
                             EntryLine last = unmatched.remove(Partition.of(name).index());
                             if (last != null) {
-                                checkIsOf(calls, name, last);
+                                checkIsOf(connection, name, topicId, last);
                             }
                             Place start =
                                     last == null
@@ -180,15 +186,12 @@ final class TopicExportCommand implements Runnable {
                                             : new Place(
                                                     last.place().segment(),
                                                     last.place().offset() + 1);
-                            var end =
-                                    (Reply.Place)
-                                            calls.ask(new Command.PlaceAt(name, Long.MAX_VALUE));
-                            ranges.add(
-                                    new Range(
-                                            name,
-                                            calls,
-                                            start,
-                                            new Place(end.segment(), end.offset())));
+                            Place end =
+                                    ServerConnection.await(
+                                            RetryPolicy.REPEATABLE.retry(
+                                                    connection.timer(),
+                                                    () -> connection.client().end(name)));
+                            ranges.add(new Range(name, topicId, start, end));
                         });
         if (!unmatched.isEmpty()) {
             throw new CliFailure(
@@ -200,20 +203,21 @@ final class TopicExportCommand implements Runnable {
     }
 
     /** A topic of that name may have been deleted and created again. */
-    private void checkIsOf(RetryingCalls calls, String name, EntryLine last) {
-        var entries = new TimedEntries(calls, name, last.place());
-        List<EntryLine> there = entries.read();
-        if (entries.hasMissed()) {
+    private void checkIsOf(ServerConnection connection, String name, long topicId, EntryLine last) {
+        EntryLine there =
+                EntryQueue.entryAt(connection.client(), name, topicId, last.place())
+                        .map(entry -> EntryLine.of(entry.place(), entry.stored(), null))
+                        .orElse(null);
+        if (there == null && isRemoved(connection, name, last.place())) {
             // What the topic keeps begins later; the note at the end says so.
             return;
         }
         boolean isSame =
-                !there.isEmpty()
-                        && there.get(0).place().equals(last.place())
-                        && there.get(0).payload().equals(last.payload())
+                there != null
+                        && there.payload().equals(last.payload())
                         && (last.time() == null
-                                || there.get(0).time() == null
-                                || last.time().equals(there.get(0).time()));
+                                || there.time() == null
+                                || last.time().equals(there.time()));
         if (!isSame) {
             throw new CliFailure(
                     ExitCode.USAGE,
@@ -223,14 +227,47 @@ final class TopicExportCommand implements Runnable {
         }
     }
 
-    private void write(List<Range> ranges, OutputStream out) throws IOException {
+    /** A reader skips removed entries, and can count them only while the cluster remembers them. */
+    private static boolean isRemoved(ServerConnection connection, String name, Place place) {
+        return connection.ask(new Command.ReadTimed(name, place.segment(), place.offset(), 1))
+                        instanceof Reply.Err err
+                && err.code() == ErrorCode.GONE;
+    }
+
+    private void write(ServerConnection connection, List<Range> ranges, OutputStream out)
+            throws IOException {
         long count = 0;
         boolean hasTimes = true;
         for (Range range : ranges) {
-            var entries = new TimedEntries(range.calls(), range.name(), range.start());
-            count += write(entries, range.end(), out);
-            hasTimes &= entries.hasTimes();
-            if (entries.hasMissed()) {
+            TopicReader reader =
+                    connection
+                            .client()
+                            .reader(
+                                    range.name(),
+                                    EntryQueue.range(
+                                                    range.name(),
+                                                    range.topicId(),
+                                                    range.start(),
+                                                    range.end())
+                                            .setReadBytesMax(READ_BYTES_MAX));
+            var hasMissed = new AtomicBoolean();
+            reader.missedHandler(missed -> hasMissed.set(true));
+            Integer partition = TopicPartitions.numberIn(range.name());
+            try (var entries = new EntryQueue(reader)) {
+                Optional<Entry> next = entries.take();
+                if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0
+                        && isRemoved(connection, range.name(), range.start())) {
+                    hasMissed.set(true);
+                }
+                for (; next.isPresent(); next = entries.take(), count++) {
+                    EntryLine line =
+                            EntryLine.of(next.get().place(), next.get().stored(), partition);
+                    hasTimes &= line.time() != null;
+                    out.write(line.write().getBytes());
+                    out.write('\n');
+                }
+            }
+            if (hasMissed.get()) {
                 group.root()
                         .note(
                                 "some entries after %s are missing because %s no longer retains them"
@@ -247,24 +284,5 @@ final class TopicExportCommand implements Runnable {
                                         hasTimes
                                                 ? ""
                                                 : " without their times, which this server does not report"));
-    }
-
-    private static long write(TimedEntries entries, Place end, OutputStream out)
-            throws IOException {
-        long count = 0;
-        while (entries.next().compareTo(end) < 0) {
-            List<EntryLine> batch = entries.read();
-            if (batch.isEmpty()) {
-                break;
-            }
-            for (EntryLine entry : batch) {
-                if (entry.place().compareTo(end) < 0) {
-                    out.write(entry.write().getBytes());
-                    out.write('\n');
-                    count++;
-                }
-            }
-        }
-        return count;
     }
 }

@@ -1,7 +1,11 @@
 package io.walrus.cli;
 
 import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.ImportProgress.Position;
+import io.walrus.cli.ImportProgress.Routing;
+import io.walrus.client.AppendId;
+import io.walrus.client.WalrusClient;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
@@ -29,10 +33,20 @@ final class TopicImport {
     private static final int BATCH_BYTES = 256 << 10;
     private static final int WARNINGS_MAX = 20;
 
-    /** One for each partition. */
-    private final List<NumberedAppends> appends;
+    /** One partition, with its id and its open segment when the import began. */
+    private record Target(String name, long topicId, int openSegment) {
+        Target(Map.Entry<String, JsonObject> state) {
+            this(
+                    state.getKey(),
+                    TopicPartitions.idIn(state.getValue()),
+                    state.getValue().getInteger("current_segment", 1));
+        }
+    }
 
-    private final ImportRouting routing;
+    private final WalrusClient client;
+    private final List<Target> targets;
+
+    private final Routing routing;
     private final FrameLimit limit;
     private final String source;
     private final Path file;
@@ -57,19 +71,20 @@ final class TopicImport {
      * @param file keeps the progress; null: nothing does
      */
     TopicImport(
-            List<NumberedAppends> appends,
+            ServerConnection connection,
+            TopicPartitions partitions,
             boolean repartitions,
-            FrameLimit limit,
-            String topic,
             String source,
             Path file,
             DelayWarning delays,
             Consumer<String> notes)
             throws IOException {
-        this.appends = appends;
-        this.routing = new ImportRouting(appends.size(), repartitions);
-        NumberedAppends first = appends.get(0);
-        this.limit = limit;
+        String topic = partitions.name();
+        this.client = connection.client();
+        this.targets = partitions.states(connection).entrySet().stream().map(Target::new).toList();
+        this.routing = new Routing(targets.size(), repartitions);
+        Target first = targets.get(0);
+        this.limit = connection.frameLimit();
         this.source = source;
         this.file = file;
         this.delays = delays;
@@ -80,7 +95,7 @@ final class TopicImport {
             progress = ImportProgress.read(file);
             if (!progress.topic().equals(topic)
                     || progress.topicId() != first.topicId()
-                    || progress.routing().partitions() > appends.size()) {
+                    || progress.routing().partitions() > targets.size()) {
                 throw new CliFailure(
                         ExitCode.USAGE,
                         ("%s records an import into topic %s, which is a different topic or has"
@@ -188,7 +203,7 @@ final class TopicImport {
     }
 
     /** A batch that is sent again is split as before, even if the topic has gained partitions. */
-    private ImportRouting routingOfBatch() {
+    private Routing routingOfBatch() {
         return sentBefore > 0 ? progress.routing() : routing;
     }
 
@@ -209,7 +224,7 @@ final class TopicImport {
         }
         var positions = new HashMap<>(progress.positions());
         for (int partition : batch.keySet()) {
-            positions.putIfAbsent(partition, new Position(0, appends.get(partition).openSegment()));
+            positions.putIfAbsent(partition, new Position(0, targets.get(partition).openSegment()));
         }
         progress = progress.sending(batchEntries, routingOfBatch(), positions);
         keep();
@@ -217,16 +232,19 @@ final class TopicImport {
             batch.forEach(
                     (partition, records) -> {
                         Position before = positions.get(partition);
-                        int segment =
-                                appends.get(partition)
-                                        .append(
-                                                progress.producer(),
-                                                before.entries(),
-                                                records,
-                                                before.segment());
-                        positions.put(
-                                partition,
-                                new Position(before.entries() + records.size(), segment));
+                        Target target = targets.get(partition);
+                        var id =
+                                new AppendId(
+                                        target.topicId(),
+                                        progress.producer(),
+                                        before.entries(),
+                                        before.segment());
+                        AppendId next =
+                                id.next(
+                                        records.size(),
+                                        ServerConnection.await(
+                                                client.appendOnce(target.name(), id, records)));
+                        positions.put(partition, new Position(next.sequence(), next.segment()));
                     });
         } catch (CliFailure failure) {
             throw new CliFailure(failure.exitCode(), failure.getMessage() + ". " + account());

@@ -95,16 +95,9 @@ final class TopicImportCommand implements Runnable {
             TopicPartitions partitions = TopicPartitions.of(connection, name);
             TopicImport run =
                     new TopicImport(
-                            partitions.names().stream()
-                                    .map(
-                                            partition ->
-                                                    new NumberedAppends(
-                                                            new RetryingCalls(connection),
-                                                            partition))
-                                    .toList(),
+                            connection,
+                            partitions,
                             repartitions || TopicPartitions.numberIn(name) != null,
-                            connection.frameLimit(),
-                            name,
                             source,
                             kept,
                             new DelayWarning(name, partitions.state(), group.root()::note),
@@ -138,6 +131,6 @@ final class TopicImportCommand implements Runnable {
         ServerConnection shared = group.root().connect(spec.commandLine(), server);
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
-        return shared.withLimit(FrameLimit.of(shared.ask(new Command.Hello())));
+        return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())));
     }
 }

@@ -1,9 +1,15 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -19,10 +25,16 @@ final class BatchSource {
     private boolean serverReadsBatches = true;
     private boolean serverWaits = true;
 
-    BatchSource(VerbClient client, String topic, int bytesMax) {
+    /**
+     * A reader with ends is ordered by time. False once the server has said that it has no READT.
+     */
+    private boolean asksForTimes;
+
+    BatchSource(VerbClient client, String topic, TopicReaderOptions options) {
         this.client = client;
         this.topic = topic;
-        this.bytesMax = bytesMax;
+        this.bytesMax = options.getReadBytesMax();
+        this.asksForTimes = !options.getEnds().isEmpty();
     }
 
     /** Stops using the plain name, because the topic has several partitions. */
@@ -41,11 +53,61 @@ final class BatchSource {
             return fetchFrom(place);
         }
         return orElse(
-                client.readRecords(topic, place, bytesMax),
+                asksForTimes
+                        ? client.readRecords(topic, place, bytesMax).compose(this::withTimes)
+                        : client.readRecords(topic, place, bytesMax),
                 () -> {
                     serverReadsBatches = false;
                     return fetchFrom(place);
                 });
+    }
+
+    /** A server without records reports the append times only in a request of their own. */
+    private Future<EntryBatch> withTimes(EntryBatch batch) {
+        if (batch.entries().isEmpty() || batch.entries().get(0).stored().appendedMillis() >= 0) {
+            return Future.succeededFuture(batch);
+        }
+        Place first = batch.entries().get(0).place();
+        var read = new Command.ReadTimed(topic, first.segment(), first.offset(), bytesMax);
+        return client.send(read)
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Batch timed && !timed.entries().isEmpty()) {
+                                return withTimes(batch, timed.entries());
+                            }
+                            if (reply instanceof Reply.Err err && err.code() != ErrorCode.GONE) {
+                                WalrusClientException refused =
+                                        WalrusClientException.refused(read, err);
+                                if (!UnsupportedVerb.isCauseOf(refused)) {
+                                    throw refused;
+                                }
+                                asksForTimes = false;
+                            }
+                            return batch;
+                        });
+    }
+
+    /** Keeps the entries that both replies have. Such a server has no holes. */
+    private static EntryBatch withTimes(EntryBatch batch, List<Buffer> timed) {
+        var entries = new ArrayList<Entry>();
+        for (Entry entry :
+                batch.entries().subList(0, Math.min(batch.entries().size(), timed.size()))) {
+            var stored =
+                    new StoredRecord(
+                            timed.get(entries.size()).getLong(0),
+                            StoredRecord.NO_OFFSET,
+                            entry.record());
+            entries.add(
+                    new Entry(
+                            entry.segment(),
+                            entry.offset(),
+                            entry.nextOffset(),
+                            entry.payload(),
+                            entry.partition(),
+                            stored));
+        }
+        Entry last = entries.get(entries.size() - 1);
+        return new EntryBatch(entries, new Place(last.segment(), last.nextOffset()));
     }
 
     /**

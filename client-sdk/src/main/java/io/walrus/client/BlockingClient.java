@@ -157,6 +157,24 @@ public final class BlockingClient {
         await(() -> client.seek(topic, name, from, to));
     }
 
+    /** Returns the topic offset of a named cursor. See {@link WalrusClient#cursorOffset}. */
+    public long cursorOffset(String topic, String name) {
+        return await(() -> client.cursorOffset(topic, name));
+    }
+
+    /** Moves a named cursor forward. See {@link WalrusClient#commit(String, String, long)}. */
+    public void commit(String topic, String name, long nextOffset) {
+        await(() -> client.commit(topic, name, nextOffset));
+    }
+
+    /**
+     * Moves a named cursor to a topic offset. See {@link WalrusClient#seek(String, String, long,
+     * long)}.
+     */
+    public void seek(String topic, String name, long fromOffset, long toOffset) {
+        await(() -> client.seek(topic, name, fromOffset, toOffset));
+    }
+
     /** Returns the names of all topics. See {@link WalrusClient#topics}. */
     public List<String> topics() {
         return await(() -> client.topics());

@@ -9,7 +9,9 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -40,6 +42,10 @@ final class IdempotentAppends {
     private final ReconnectBackoff pause;
     private final AdmissionGate gate;
     private final TopicProducers producers;
+
+    /** For appends with an id of the caller, which have their own order and deadlines. */
+    private final TopicProducers resumingProducers;
+
     private final Promise<Void> ended = Promise.promise();
     private volatile boolean closed;
 
@@ -65,6 +71,8 @@ final class IdempotentAppends {
                         RandomGenerator.getDefault());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
+        this.resumingProducers =
+                new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
     }
 
     /**
@@ -84,6 +92,39 @@ final class IdempotentAppends {
                     "a request must be at most %d bytes (frameBytesMax), got %d; send smaller entries"
                             .formatted(options.getFrameBytesMax(), bytes));
         }
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.getRequestTimeoutMillis());
+        return offer(producers, pending(plain, bytes, timeoutNanos));
+    }
+
+    /**
+     * See {@link WalrusClient#appendOnce}. The transport checks the size, which may use the margin.
+     */
+    Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
+        // Plain entries use the request that every release understands.
+        Command.OnTopic plain =
+                records.size() <= Command.BATCH_ENTRIES_MAX
+                                && records.stream().allMatch(TopicRecord::isPlain)
+                        ? new Command.AppendBatch(
+                                topic, records.stream().map(TopicRecord::payload).toList())
+                        : new RecordCommand.Append(
+                                topic,
+                                0,
+                                0,
+                                0,
+                                records.stream().map(RecordFormat::encode).toList());
+        PendingAppend append = pending(plain, plain.entryBytes(), RetryPolicy.REPEAT_NANOS);
+        append.resume(id);
+        return offer(resumingProducers, append);
+    }
+
+    private PendingAppend pending(Command.OnTopic plain, long bytes, long timeoutNanos) {
+        return new PendingAppend(
+                plain, bytes, nanoClock.getAsLong() + timeoutNanos, Contexts.currentOr(eventLoop));
+    }
+
+    private Future<Place> offer(TopicProducers producers, PendingAppend append) {
+        String topic = append.plain.topic();
+        long bytes = append.bytes;
         if (!gate.tryEnter(bytes)) {
             return refuse(
                     Kind.OVERLOADED,
@@ -94,13 +135,6 @@ final class IdempotentAppends {
             leave(bytes);
             return refuse(Kind.CLOSED, "the client is closed");
         }
-        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.getRequestTimeoutMillis());
-        var append =
-                new PendingAppend(
-                        plain,
-                        bytes,
-                        nanoClock.getAsLong() + timeoutNanos,
-                        Contexts.currentOr(eventLoop));
         producers
                 .offer(
                         TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic,
@@ -126,7 +160,11 @@ final class IdempotentAppends {
     /** The transport is closed: what waits fails. */
     void abandon() {
         closed = true;
-        eventLoop.runOnContext(turn -> producers.forEach(TopicProducer::abandon));
+        eventLoop.runOnContext(
+                turn -> {
+                    producers.forEach(TopicProducer::abandon);
+                    resumingProducers.forEach(TopicProducer::abandon);
+                });
     }
 
     private void leave(long bytes) {
@@ -178,6 +216,11 @@ final class IdempotentAppends {
     /** Later, on the event loop. */
     void after(long millis, Runnable work) {
         vertx.setTimer(Math.max(1, millis), timer -> eventLoop.runOnContext(turn -> work.run()));
+    }
+
+    /** Whether a request is within the frame limit without any margin. */
+    boolean fitsFrame(Command request) {
+        return CommandWriter.bodyBytesMax(request) <= options.getFrameBytesMax();
     }
 
     ClientMetrics metrics() {

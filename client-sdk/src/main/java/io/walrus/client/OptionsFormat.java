@@ -114,6 +114,11 @@ final class OptionsFormat<O> {
                             TopicReaderOptions::setStarts,
                             OptionsFormat::places)
                     .with(
+                            "ends",
+                            options -> options.getEnds().isEmpty() ? null : json(options.getEnds()),
+                            TopicReaderOptions::setEnds,
+                            OptionsFormat::places)
+                    .with(
                             "startOffset",
                             options ->
                                     options.getStartOffset().isPresent()
@@ -205,6 +210,14 @@ final class OptionsFormat<O> {
                             options -> json(options.getStart()),
                             TopicGroupOptions::setStart,
                             OptionsFormat::place)
+                    .with(
+                            "startOffset",
+                            options ->
+                                    options.getStartOffset().isPresent()
+                                            ? options.getStartOffset().getAsLong()
+                                            : null,
+                            TopicGroupOptions::setStartOffset,
+                            OptionsFormat::whole)
                     .with(
                             "startingAtEnd",
                             options -> options.isStartingAtEnd() ? true : null,

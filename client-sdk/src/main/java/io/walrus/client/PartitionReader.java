@@ -43,7 +43,7 @@ final class PartitionReader {
         var client = new VerbClient(vertx, transport);
         this.transport = transport;
         this.partition = Partition.of(name);
-        this.source = new BatchSource(client, name, options.getReadBytesMax());
+        this.source = new BatchSource(client, name, options);
         this.options = options;
         this.missedHandler = missedHandler;
         this.cursor =
@@ -130,6 +130,11 @@ final class PartitionReader {
 
     @Nullable ReaderCursor cursor() {
         return cursor;
+    }
+
+    /** Whether the start has been resolved, and no entry before that place is left to read. */
+    boolean hasReached(Place end) {
+        return isAtEnd || (next != null && next.compareTo(end) >= 0);
     }
 
     boolean isStarted() {

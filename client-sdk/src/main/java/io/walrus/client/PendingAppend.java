@@ -21,7 +21,7 @@ final class PendingAppend {
 
     final List<Buffer> entries;
     final long bytes;
-    final long deadlineNanos;
+    long deadlineNanos;
 
     /** Where the answer is given: the caller's context, or else that of the client. */
     final Context caller;
@@ -40,6 +40,7 @@ final class PendingAppend {
     private Numbers sent;
     private boolean isOutcomeUnknown;
     private boolean isSettled;
+    private boolean isResumed;
 
     PendingAppend(Command.OnTopic plain, long bytes, long deadlineNanos, Context caller) {
         this.plain = plain;
@@ -55,8 +56,26 @@ final class PendingAppend {
         sent = new Numbers(segment, producer, sequence);
     }
 
+    /** Fixes its numbers permanently. An earlier process may have stored it under them. */
+    void resume(AppendId id) {
+        number(id.segment(), id.producer(), id.sequence());
+        topicId = id.topicId();
+        isOutcomeUnknown = true;
+        isResumed = true;
+    }
+
+    boolean isResumed() {
+        return isResumed;
+    }
+
+    /** A resumed append is not in its segment. A long search does not use up its time. */
+    void moveToNextSegment(long nowNanos) {
+        number(sent.segment() + 1, sent.producer(), sent.sequence());
+        deadlineNanos = nowNanos + RetryPolicy.REPEAT_NANOS;
+    }
+
     /** Returns the request that appends it under its numbers. */
-    Command numbered(String topic) {
+    Command.OnTopic numbered(String topic) {
         return hasRecords()
                 ? new RecordCommand.Append(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries)

@@ -3,29 +3,63 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Decides which failed requests of a stream or worker are retried, and when.
+ * Decides which failed requests are retried, and when. Streams and workers have their own policies.
+ * For other requests that are safe to repeat, use {@link #REPEATABLE}.
  *
  * <p>A failure is transient if it allows a retry, or if a node has not yet learned of a new
- * segment. The pause doubles after each consecutive failure.
- *
- * @param scope which failures are retried
- * @param retriesMax the maximum number of consecutive retries, for {@link Scope#CURSOR}
- * @param pauseMillisMax the longest pause after a transient failure
+ * segment. The pause doubles after each consecutive failure. This class is immutable.
  */
-record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
+public final class RetryPolicy {
 
-    /** The kinds of consumer, which differ in what a repeated request can harm. */
+    /** The kinds of caller, which differ in what a repeated request can harm. */
     enum Scope {
         /** Retries transient failures up to a limit, unless a cursor may have moved. */
         CURSOR,
         /** Also retries an unknown outcome, because a group redelivers. There is no limit. */
         GROUP,
         /** Retries everything until the client is closed. */
-        WORKER
+        WORKER,
+        /** Also retries a lost reply, but not a fault of the server. The limit is a time. */
+        REPEATABLE
+    }
+
+    /** The clock and the pauses of a retried request. A test or a simulation can replace them. */
+    public interface Timer {
+
+        /** Returns a monotonic time in nanoseconds. */
+        long nanoTime();
+
+        /** Returns a future that succeeds after this many milliseconds. */
+        Future<?> pause(long millis);
+
+        /** Returns the system's clock, with the timers of a Vert.x instance. */
+        static Timer of(Vertx vertx) {
+            return new Timer() {
+                @Override
+                public long nanoTime() {
+                    return System.nanoTime();
+                }
+
+                @Override
+                public Future<?> pause(long millis) {
+                    return vertx.timer(millis, TimeUnit.MILLISECONDS);
+                }
+            };
+        }
     }
 
     private static final int PAUSE_MILLIS_MIN = 5;
@@ -37,28 +71,156 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
     /** About five seconds of pauses. A segment that is still unknown by then does not exist. */
     private static final int UNKNOWN_SEGMENT_RETRIES_MAX = 30;
 
+    static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /**
+     * Retries for one minute, which outlasts a failover or the restart of a node. It also retries a
+     * request that may have taken effect, so use it only for those that are safe to repeat.
+     */
+    public static final RetryPolicy REPEATABLE = new RetryPolicy(Scope.REPEATABLE, 0, 300);
+
     static final RetryPolicy TAKER = new RetryPolicy(Scope.CURSOR, 100, PAUSE_MILLIS_MAX);
     static final RetryPolicy GROUP = new RetryPolicy(Scope.GROUP, 0, PAUSE_MILLIS_MAX);
     static final RetryPolicy WORKER = new RetryPolicy(Scope.WORKER, 0, PAUSE_MILLIS_MAX);
+
+    private final Scope scope;
+    private final int retriesMax;
+    private final int pauseMillisMax;
+
+    /**
+     * @param retriesMax the maximum number of consecutive retries, for {@link Scope#CURSOR}
+     * @param pauseMillisMax the longest pause after a transient failure
+     */
+    private RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
+        this.scope = scope;
+        this.retriesMax = retriesMax;
+        this.pauseMillisMax = pauseMillisMax;
+    }
 
     static RetryPolicy of(TopicReaderOptions options) {
         return new RetryPolicy(Scope.CURSOR, options.getRetriesMax(), options.getPollMillisMax());
     }
 
+    /**
+     * Makes a request until it succeeds, or until this policy gives up.
+     *
+     * @param request calls a method of the client, such as {@code () -> client.end("orders")}
+     * @return a future with the outcome of the last attempt
+     */
+    public <T> Future<T> retry(Timer timer, Supplier<Future<T>> request) {
+        long startNanos = timer.nanoTime();
+        var unknownSegments = new AtomicInteger();
+        return retry(
+                request,
+                timer::pause,
+                (failure, retries) ->
+                        timer.nanoTime() - startNanos <= REPEAT_NANOS
+                                && allowsRetry(
+                                        failure,
+                                        isUnknownSegment(failure)
+                                                ? unknownSegments.getAndIncrement()
+                                                : retries));
+    }
+
+    /**
+     * Retries a protocol command like {@link #retry(Timer, Supplier)}.
+     *
+     * @param send sends it once, as {@link WalrusClient#send} does
+     * @return a future with the last reply, which may be a {@link Reply.Err}
+     */
+    public <C extends Command> Future<Reply> send(
+            Timer timer, C command, Function<C, Future<Reply>> send) {
+        var refusal = new AtomicReference<Reply.Err>();
+        Function<Reply, Reply> throwIfRefused =
+                reply -> {
+                    if (reply instanceof Reply.Err err) {
+                        refusal.set(err);
+                        throw WalrusClientException.refused(command, err);
+                    }
+                    return reply;
+                };
+        return retry(
+                        timer,
+                        () -> {
+                            refusal.set(null);
+                            return send.apply(command).map(throwIfRefused);
+                        })
+                .recover(
+                        failure ->
+                                refusal.get() == null
+                                        ? Future.failedFuture(failure)
+                                        : Future.succeededFuture(refusal.get()));
+    }
+
+    /** Sends a worker's request until it succeeds, may not be retried, or is no longer wanted. */
+    Future<Void> retry(
+            Context context,
+            ClientMetrics metrics,
+            BooleanSupplier isWanted,
+            Supplier<Future<?>> request) {
+        return retry(
+                () -> request.get().<Void>mapEmpty(),
+                millis -> {
+                    metrics.retried(ClientMetrics.Retry.ACKNOWLEDGEMENT);
+                    return Contexts.delay(context, millis);
+                },
+                (failure, retries) -> allowsRetry(failure, retries) && isWanted.getAsBoolean());
+    }
+
+    private <T> Future<T> retry(
+            Supplier<Future<T>> request,
+            LongFunction<Future<?>> pause,
+            BiPredicate<Throwable, Integer> isAllowed) {
+        Promise<T> outcome = Promise.promise();
+        new Runnable() {
+            private int retries;
+
+            @Override
+            public void run() {
+                request.get().onComplete(outcome::complete, this::retryOrFail);
+            }
+
+            private void retryOrFail(Throwable failure) {
+                if (isAllowed.test(failure, retries)) {
+                    pause.apply(pauseMillis(failure, retries++))
+                            .onComplete(elapsed -> run(), cancelled -> outcome.fail(failure));
+                } else {
+                    outcome.fail(failure);
+                }
+            }
+        }.run();
+        return outcome.future();
+    }
+
+    Scope scope() {
+        return scope;
+    }
+
     /** Whether the cause of a failure is expected to be temporary. */
     boolean isTransient(Throwable failure) {
+        if (scope == Scope.REPEATABLE && needsOperator(failure)) {
+            return false;
+        }
         return WalrusClientException.mayRetry(failure)
                 || isUnknownSegment(failure)
                 || (scope != Scope.CURSOR && WalrusClientException.mayHaveHappened(failure));
     }
 
+    /** A fault of the server, or a feature that needs an upgrade, which has no code of its own. */
+    private static boolean needsOperator(Throwable failure) {
+        return WalrusClientException.hasCode(failure, ErrorCode.INTERNAL)
+                || WalrusClientException.hasCode(failure, ErrorCode.UNRECOGNISED)
+                || String.valueOf(failure.getMessage()).contains("NODE_TOO_OLD");
+    }
+
     /** Whether to try again, given the number of retries that have already failed in this way. */
     boolean allowsRetry(Throwable failure, int retries) {
         return switch (scope) {
-            case CURSOR ->
+            case CURSOR, REPEATABLE ->
                     isUnknownSegment(failure)
                             ? retries < UNKNOWN_SEGMENT_RETRIES_MAX
-                            : isTransient(failure) && retries < retriesMax;
+                            : isTransient(failure)
+                                    && (scope == Scope.REPEATABLE || retries < retriesMax);
             case GROUP -> isTransient(failure);
             case WORKER -> !WalrusClientException.isClosed(failure);
         };
@@ -74,47 +236,6 @@ record RetryPolicy(Scope scope, int retriesMax, int pauseMillisMax) {
     /** The pause before polling again, after this many polls have found nothing. */
     long pollMillis(int emptyPolls) {
         return doubled(emptyPolls, pauseMillisMax);
-    }
-
-    /** Sends a single request until it succeeds, may not be retried, or is no longer wanted. */
-    Future<Void> retry(
-            Context context,
-            ClientMetrics metrics,
-            BooleanSupplier isWanted,
-            Supplier<Future<?>> request) {
-        Promise<Void> outcome = Promise.promise();
-        attempt(context, metrics, isWanted, request, 0, outcome);
-        return outcome.future();
-    }
-
-    private void attempt(
-            Context context,
-            ClientMetrics metrics,
-            BooleanSupplier isWanted,
-            Supplier<Future<?>> request,
-            int retries,
-            Promise<Void> outcome) {
-        request.get()
-                .onComplete(
-                        done -> outcome.complete(),
-                        failure -> {
-                            if (allowsRetry(failure, retries) && isWanted.getAsBoolean()) {
-                                metrics.retried(ClientMetrics.Retry.ACKNOWLEDGEMENT);
-                                Contexts.after(
-                                        context,
-                                        pauseMillis(failure, retries),
-                                        () ->
-                                                attempt(
-                                                        context,
-                                                        metrics,
-                                                        isWanted,
-                                                        request,
-                                                        retries + 1,
-                                                        outcome));
-                            } else {
-                                outcome.fail(failure);
-                            }
-                        });
     }
 
     static boolean isUnknownSegment(Throwable failure) {

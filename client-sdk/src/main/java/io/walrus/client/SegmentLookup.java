@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Asks the cluster where a topic's appends go, and where they went. On the client's event loop
@@ -77,10 +78,16 @@ final class SegmentLookup {
      */
     Future<Optional<Place>> find(String name, PendingAppend.Numbers tried, long topicId) {
         var question = new Command.Find(name, tried.segment(), tried.producer(), tried.sequence());
-        var ids = new Incarnation(topicId, 0);
-        return incarnations
-                .send(ids, () -> leaders.ask(ids.pin(question)), () -> leaders.ask(question))
+        return sendFor(topicId, question, leaders::ask)
                 .transform(answer -> placeIn(question, answer));
+    }
+
+    /** Sends a request for the topic with that id only, if the server supports that. */
+    Future<Reply> sendFor(
+            long topicId, Command.OnTopic request, Function<Command, Future<Reply>> send) {
+        var ids = new Incarnation(topicId, 0);
+        return incarnations.send(
+                ids, () -> send.apply(ids.pin(request)), () -> send.apply(request));
     }
 
     private static Future<Optional<Place>> placeIn(

@@ -79,6 +79,9 @@ public final class TopicGroup {
         if (given.isStartingAtEnd()) {
             return createAtEnd(given);
         }
+        if (given.getStartOffset().isPresent()) {
+            return createAtOffset(given);
+        }
         if (given.isComplete()) {
             return done(asGiven);
         }
@@ -94,6 +97,23 @@ public final class TopicGroup {
                                                                         accepted(
                                                                                 stateCommand(),
                                                                                 reply))))));
+    }
+
+    /** Retention may have removed the offset since the group was created, which must not matter. */
+    private Future<Void> createAtOffset(TopicGroupOptions options) {
+        return client.locate(topic, options.getStartOffset().orElseThrow())
+                .recover(
+                        failure ->
+                                WalrusClientException.hasCode(failure, ErrorCode.GONE)
+                                        ? state().transform(
+                                                        existing ->
+                                                                existing.succeeded()
+                                                                        ? Future.succeededFuture(
+                                                                                Place.FIRST)
+                                                                        : Future.failedFuture(
+                                                                                failure))
+                                        : Future.failedFuture(failure))
+                .compose(start -> create(new TopicGroupOptions(options).setStart(start)));
     }
 
     private Future<Void> createAtEnd(TopicGroupOptions options) {
@@ -371,6 +391,14 @@ public final class TopicGroup {
      */
     public Future<Void> moveTo(Place place) {
         return done(new GroupCommand.Move(topic, name, place.segment(), place.offset()));
+    }
+
+    /**
+     * Moves the group to a topic offset, like {@link #moveTo(Place)}. Fails like {@link
+     * WalrusClient#locate}.
+     */
+    public Future<Void> moveTo(long topicOffset) {
+        return client.locate(topic, topicOffset).compose(this::moveTo);
     }
 
     /** Deletes the group and its state. The topic and the dead letters remain. */

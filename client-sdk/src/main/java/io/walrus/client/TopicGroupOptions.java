@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.json.JsonObject;
+import java.util.OptionalLong;
 
 /**
  * Options for a {@link TopicGroup}: where it starts, how it orders entries, and what happens to
@@ -13,6 +14,7 @@ public final class TopicGroupOptions {
 
     private Place start = Place.FIRST;
     private boolean isStartingAtEnd;
+    private OptionalLong startOffset = OptionalLong.empty();
     private int deliveriesMax = 10;
     private String deadLetters = "";
     private boolean isOrderedByKey;
@@ -26,6 +28,7 @@ public final class TopicGroupOptions {
     public TopicGroupOptions(TopicGroupOptions other) {
         start = other.start;
         isStartingAtEnd = other.isStartingAtEnd;
+        startOffset = other.startOffset;
         deliveriesMax = other.deliveriesMax;
         deadLetters = other.deadLetters;
         isOrderedByKey = other.isOrderedByKey;
@@ -66,6 +69,27 @@ public final class TopicGroupOptions {
     public TopicGroupOptions setStart(Place start) {
         this.start = start;
         this.isStartingAtEnd = false;
+        this.startOffset = OptionalLong.empty();
+        return this;
+    }
+
+    /** Returns the topic offset at which a new group starts. The default is empty. */
+    public OptionalLong getStartOffset() {
+        return startOffset;
+    }
+
+    /**
+     * Sets the topic offset at which a new group starts, and clears the other start settings.
+     * Creating the group fails if that entry was removed, if the offset is beyond the end, or if
+     * the group covers several partitions.
+     */
+    public TopicGroupOptions setStartOffset(long topicOffset) {
+        if (topicOffset < 0) {
+            throw new IllegalArgumentException(
+                    "startOffset must be at least 0, got " + topicOffset);
+        }
+        setStart(Place.FIRST);
+        this.startOffset = OptionalLong.of(topicOffset);
         return this;
     }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 
 /**
  * The appends of one partition, in order, each stored once.
@@ -22,6 +23,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * resolves the appends whose outcome is unknown (in the same segment by sending them again, in an
  * older one by {@code FIND}) and continues in order. An append that was not stored while a later
  * one was fails: it is never stored behind its successors.
+ *
+ * <p>A resumed append has the caller's numbers, and keeps them. Its outcome is unknown from the
+ * start, so it is looked for in each segment since its own before it is sent to the open one.
  *
  * <p>{@link #offer} and {@link #wake} from any thread, all else on the client's event loop.
  */
@@ -125,6 +129,9 @@ final class TopicProducer {
     private void takeInbox() {
         for (PendingAppend append = inbox.poll(); append != null; append = inbox.poll()) {
             appends.add(append);
+            if (append.isResumed()) {
+                appends.putBack(append);
+            }
         }
     }
 
@@ -192,7 +199,8 @@ final class TopicProducer {
     /** The node would refuse these too, but only one for each round of recovery. */
     private void refuseUnrouted(int partitions) {
         for (PendingAppend append : appends.waiting()) {
-            if (!append.isOutcomeUnknown() && !TopicName.hasPartition(append.plain.topic())) {
+            if ((!append.isOutcomeUnknown() || append.isResumed())
+                    && !TopicName.hasPartition(append.plain.topic())) {
                 fail(
                         append,
                         WalrusClientException.refused(
@@ -205,7 +213,7 @@ final class TopicProducer {
     private void onLookupFailed(Throwable cause) {
         var failure = (WalrusClientException) cause;
         for (PendingAppend append : appends.waiting()) {
-            if (isPermanent(failure)) {
+            if (isPermanent(append, failure)) {
                 giveUp(append, failure);
             } else {
                 append.lastFailure = failure;
@@ -215,9 +223,19 @@ final class TopicProducer {
     }
 
     private void sendNext() {
-        appends.waitingWithUnknownOutcome().stream()
-                .filter(this::isDeleted)
-                .forEach(PendingAppend::notStored);
+        for (PendingAppend append : appends.waitingWithUnknownOutcome()) {
+            if (append.isResumed() && 0 < append.topicId && append.topicId < topicId) {
+                fail(
+                        append,
+                        WalrusClientException.refused(
+                                append.plain,
+                                new Reply.Err(
+                                        ErrorCode.NO_TOPIC,
+                                        topic + " was deleted and created again")));
+            } else if (isDeleted(append)) {
+                append.notStored();
+            }
+        }
         appends.overtaken()
                 .forEach(append -> fail(append, WalrusClientException.overtaken(append.plain)));
         if (!appends.isAnyWaiting()) {
@@ -231,7 +249,15 @@ final class TopicProducer {
             find(older);
         } else if (!open.isEmpty()) {
             isRepeating = true;
-            open.forEach(append -> send(append, append.numbered(partitionName)));
+            // The caller chose the partition of a resumed append, so a grown topic must refuse it.
+            open.forEach(
+                    append ->
+                            send(
+                                    append,
+                                    append.numbered(
+                                            append.isResumed()
+                                                    ? append.plain.topic()
+                                                    : partitionName)));
         } else if (!isRepeating || !appends.isAnySent()) {
             isRepeating = false;
             sendNew();
@@ -270,14 +296,23 @@ final class TopicProducer {
         }
     }
 
-    private void send(PendingAppend append, Command command) {
+    private void send(PendingAppend append, Command.OnTopic command) {
         if (append.lastFailure != null) {
             owner.metrics().retried(ClientMetrics.Retry.APPEND);
         }
         append.topicId = topicId;
         appends.send(append);
         stalls.watch();
-        connection.sendTry(command).onComplete(answer -> onAnswer(append, command, answer));
+        (append.isResumed() && hasRoomForId(command)
+                        ? lookup.sendFor(topicId, command, connection::sendTry)
+                        : connection.sendTry(command))
+                .onComplete(answer -> onAnswer(append, command, answer));
+    }
+
+    /** The id must not be what makes a request need the margin, which older servers lack. */
+    private boolean hasRoomForId(Command.OnTopic command) {
+        return owner.fitsFrame(new Incarnation(topicId, 0).pin(command))
+                || !owner.fitsFrame(command);
     }
 
     /**
@@ -330,7 +365,10 @@ final class TopicProducer {
             leaders.avoid(connection);
         }
         // Records have no older verb to fall back to.
-        boolean fallsBack = !append.hasRecords() && AppendFailures.isVerbMissing(failure);
+        boolean fallsBack =
+                !append.hasRecords()
+                        && !append.isResumed()
+                        && AppendFailures.isVerbMissing(failure);
         isNumberingSupported &= !fallsBack;
         boolean wasPlain = append.sent() == null;
         if (failure.mayHaveHappened() && !wasPlain) {
@@ -342,7 +380,8 @@ final class TopicProducer {
             append.notStored();
         }
         append.lastFailure = failure;
-        if (wasPlain && !isUnreachable || !isUnreachable && isPermanent(failure) && !fallsBack) {
+        if (wasPlain && !isUnreachable
+                || !isUnreachable && isPermanent(append, failure) && !fallsBack) {
             giveUp(append, failure);
         } else if (!append.isSettled()) {
             appends.putBack(append);
@@ -360,7 +399,14 @@ final class TopicProducer {
         long askedNanos = owner.nowNanos();
         List<Future<Optional<Place>>> asked =
                 older.stream().map(append -> find(append, askedNanos)).toList();
-        Future.join(asked).onComplete(all -> onAllFound(older));
+        Future.join(asked)
+                .onComplete(
+                        all ->
+                                onAllFound(
+                                        IntStream.range(0, older.size())
+                                                .filter(index -> asked.get(index).failed())
+                                                .mapToObj(older::get)
+                                                .toList()));
     }
 
     private Future<Optional<Place>> find(PendingAppend append, long askedNanos) {
@@ -375,6 +421,8 @@ final class TopicProducer {
         if (place.isPresent()) {
             appends.forget(append);
             onStored(append, place.get());
+        } else if (append.isResumed()) {
+            append.moveToNextSegment(owner.nowNanos());
         } else {
             append.notStored();
         }
@@ -385,17 +433,17 @@ final class TopicProducer {
         unavailable.failed(segmentOf(append), append.lastFailure, askedNanos);
         // After NO_TOPIC, the next lookup shows whether another topic has the name.
         boolean isDeleted = append.lastFailure.errorCode().equals(Optional.of(ErrorCode.NO_TOPIC));
-        if (isPermanent(append.lastFailure)
+        if (isPermanent(append, append.lastFailure)
                 && !AppendFailures.isBehind(append.lastFailure)
                 && !isDeleted) {
             giveUp(append, append.lastFailure);
         }
     }
 
-    private void onAllFound(List<PendingAppend> asked) {
+    private void onAllFound(List<PendingAppend> failed) {
         long now = owner.nowNanos();
         List<PendingAppend> unanswered =
-                asked.stream()
+                failed.stream()
                         .filter(append -> append.isOutcomeUnknown() && !append.isSettled())
                         .toList();
         List<PendingAppend> parked =
@@ -427,15 +475,19 @@ final class TopicProducer {
     }
 
     /** After {@code PARTITIONED}, the next lookup decides what happens to each append. */
-    private boolean isPermanent(WalrusClientException failure) {
+    private boolean isPermanent(PendingAppend append, WalrusClientException failure) {
         return !PartitionCounts.isPartitioned(failure)
-                && AppendFailures.isPermanent(failure, owner.givesUpConnecting());
+                && (append.isResumed()
+                        ? !RetryPolicy.REPEATABLE.isTransient(failure)
+                        : AppendFailures.isPermanent(failure, owner.givesUpConnecting()));
     }
 
     private void giveUp(PendingAppend append, WalrusClientException failure) {
+        // The caller of a resumed append repeats it in any case, and needs the reason.
+        boolean keepsReason = append.isResumed() && failure != null;
         fail(
                 append,
-                append.isOutcomeUnknown()
+                append.isOutcomeUnknown() && !keepsReason
                         ? WalrusClientException.open(append.plain, failure)
                         : failure);
     }

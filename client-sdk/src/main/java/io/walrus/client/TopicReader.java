@@ -9,8 +9,12 @@ import io.vertx.core.streams.Pipe;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collector;
@@ -60,6 +64,10 @@ public final class TopicReader implements ReadStream<Entry> {
     private final ClientMetrics metrics;
     private final PullStream<Entry> stream;
     private final boolean hasCursor;
+
+    /** Null unless the options have ends. */
+    private final @Nullable RangeReads ranges;
+
     private volatile @Nullable Handler<Long> missedHandler;
 
     /** By partition, or only the one that the name addresses. Confined to the context. */
@@ -88,6 +96,36 @@ public final class TopicReader implements ReadStream<Entry> {
         this.policy = RetryPolicy.of(options);
         this.stream = new PullStream<>(context, "reader of " + topic, policy, metrics, new Reads());
         partitions.add(open(topic, options.getTopicId(), options));
+        this.ranges = options.getEnds().isEmpty() ? null : openRanges();
+    }
+
+    private RangeReads openRanges() {
+        if (hasCursor) {
+            throw new IllegalArgumentException("a reader cannot have both a cursor and ends");
+        }
+        PartitionReader named = partitions.get(0);
+        if (TopicName.hasPartition(topic)
+                && !options.getEnds().keySet().equals(Set.of(named.index()))) {
+            throw new IllegalArgumentException(
+                    "the ends of a reader of %s must list only partition %d, got %s"
+                            .formatted(
+                                    topic,
+                                    named.index(),
+                                    new TreeSet<>(options.getEnds().keySet())));
+        }
+        var ends = new LinkedHashMap<PartitionReader, Place>();
+        options.getEnds()
+                .forEach(
+                        (index, end) ->
+                                ends.put(
+                                        index == named.index()
+                                                ? named
+                                                : open(
+                                                        new Partition(topic, index).name(),
+                                                        0,
+                                                        options),
+                                        end));
+        return new RangeReads(stream, RetryPolicy.Timer.of(vertx), named, ends);
     }
 
     private PartitionReader open(String name, long topicId, TopicReaderOptions start) {
@@ -245,6 +283,9 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public Future<List<Entry>> pull(long demand) {
+            if (ranges != null) {
+                return ranges.pull();
+            }
             if (merged != null) {
                 return merged.pull();
             }

@@ -17,6 +17,7 @@ public final class TopicReaderOptions {
 
     private Place start = Place.FIRST;
     private Map<Integer, Place> starts = Map.of();
+    private Map<Integer, Place> ends = Map.of();
     private Instant startTime;
     private OptionalLong startOffset = OptionalLong.empty();
     private long topicId;
@@ -36,6 +37,7 @@ public final class TopicReaderOptions {
     public TopicReaderOptions(TopicReaderOptions other) {
         start = other.start;
         starts = other.starts;
+        ends = other.ends;
         startTime = other.startTime;
         startOffset = other.startOffset;
         topicId = other.topicId;
@@ -94,6 +96,24 @@ public final class TopicReaderOptions {
         copy.keySet().forEach(index -> new Partition("topic", index));
         setStart(Place.FIRST);
         this.starts = copy;
+        return this;
+    }
+
+    /** Returns the place before which the reader stops in each partition. The default is empty. */
+    public Map<Integer, Place> getEnds() {
+        return ends;
+    }
+
+    /**
+     * Limits the reader to the listed partitions, and to the entries before the given place in
+     * each, such as its {@linkplain WalrusClient#end end}. The stream then ends. It merges the
+     * partitions by append time, and buffers one read for each of them. Failures are retried as
+     * {@link RetryPolicy#REPEATABLE} describes. A reader with ends cannot have a cursor.
+     */
+    public TopicReaderOptions setEnds(Map<Integer, Place> placesByPartition) {
+        Map<Integer, Place> copy = Map.copyOf(placesByPartition);
+        copy.keySet().forEach(index -> new Partition("topic", index));
+        this.ends = copy;
         return this;
     }
 

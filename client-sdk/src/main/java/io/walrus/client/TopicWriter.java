@@ -173,6 +173,13 @@ public final class TopicWriter implements WriteStream<Buffer> {
         sender.send(batch.entries()).onComplete(done -> settle(batch, done.cause()));
     }
 
+    /** Sends the current batch now, instead of letting it linger. */
+    public synchronized void flush() {
+        if (gathering != null) {
+            sendGathered();
+        }
+    }
+
     /**
      * Sends the current batch and rejects further writes.
      *
@@ -183,9 +190,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
     public Future<Void> end() {
         synchronized (this) {
             ending = true;
-            if (gathering != null) {
-                sendGathered();
-            }
+            flush();
         }
         completeIfDone();
         return ended.future();

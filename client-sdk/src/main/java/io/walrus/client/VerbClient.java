@@ -232,6 +232,13 @@ final class VerbClient implements WalrusClient {
                 : appendUntraced(topic, records);
     }
 
+    @Override
+    public Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
+        return appends == null
+                ? WalrusClient.super.appendOnce(topic, id, records)
+                : appends.appendOnce(topic, id, records);
+    }
+
     /** Appends records that already have their trace headers, if they need any. */
     Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
         var batch = new RecordBatch(TopicName.check(topic), records, this::append);

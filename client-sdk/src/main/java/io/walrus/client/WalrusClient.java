@@ -5,11 +5,13 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import java.time.Instant;
 import java.util.List;
@@ -133,6 +135,24 @@ public interface WalrusClient {
     }
 
     /**
+     * Appends records atomically to one partition, unless an append with the same id has already
+     * stored them, even in another process. Wait for each append of a producer before you make the
+     * next. The records are neither routed by key nor traced.
+     *
+     * <p>The append is retried as {@link RetryPolicy#REPEATABLE} describes. After any failure, the
+     * records may or may not be stored, so repeat the call with the same id and the same records.
+     *
+     * @return a future with the place of the first record. It fails with {@code NO_TOPIC} if the
+     *     topic of the id was deleted.
+     * @throws UnsupportedOperationException unless the client uses TCP and {@link
+     *     WalrusClientOptions#isStoredOnce} is set
+     */
+    default Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
+        throw new UnsupportedOperationException(
+                "appendOnce requires a TCP client with the option storedOnce");
+    }
+
+    /**
      * Returns the entry at the topic's shared cursor without advancing the cursor.
      *
      * @return a future with the payload, which is empty if there is no unread entry
@@ -220,6 +240,11 @@ public interface WalrusClient {
      */
     Future<Place> cursor(String topic, String name);
 
+    /** Returns the topic offset of a {@linkplain #cursor named cursor}. */
+    default Future<Long> cursorOffset(String topic, String name) {
+        return cursor(topic, name).compose(place -> topicOffset(topic, place));
+    }
+
     /**
      * Moves a named cursor forward. Fails with {@code CURSOR_BACK} if the cursor is already past
      * the given place.
@@ -227,6 +252,18 @@ public interface WalrusClient {
      * @param next the place of the next entry to read
      */
     Future<Void> commit(String topic, String name, Place next);
+
+    /**
+     * Moves a named cursor forward to a topic offset. Fails like {@link #locate} and {@link
+     * #commit(String, String, Place)}. It takes two requests, so wait for it before you move the
+     * cursor again.
+     *
+     * @param nextOffset the topic offset of the next entry to read
+     */
+    default Future<Void> commit(String topic, String name, long nextOffset) {
+        TopicName.checkCursor(name);
+        return locate(topic, nextOffset).compose(next -> commit(topic, name, next));
+    }
 
     /**
      * Moves a named cursor forward or backward. After a move backward, the entries in between are
@@ -238,6 +275,39 @@ public interface WalrusClient {
      * @return a future that fails with {@code CURSOR_MOVED} if the cursor is at neither place
      */
     Future<Void> seek(String topic, String name, Place from, Place to);
+
+    /**
+     * Moves a named cursor from one topic offset to another, like {@link #seek(String, String,
+     * Place, Place)}. It takes several requests, so wait for it before you move the cursor again.
+     *
+     * @param fromOffset the {@linkplain #cursorOffset topic offset} where the cursor is expected to
+     *     be
+     * @return a future that fails with {@code CURSOR_MOVED} if the cursor is at neither offset, and
+     *     like {@link #locate} for the new one
+     */
+    default Future<Void> seek(String topic, String name, long fromOffset, long toOffset) {
+        Future<Place> at = cursor(topic, name);
+        Future<Place> to = locate(topic, toOffset);
+        // Offsets are compared, because the end of a segment and the start of the next share one.
+        return at.compose(place -> topicOffset(topic, place))
+                .compose(
+                        offset -> {
+                            if (offset == fromOffset || offset == toOffset) {
+                                return to.compose(place -> seek(topic, name, at.result(), place));
+                            }
+                            return Future.failedFuture(
+                                    WalrusClientException.refused(
+                                            new Command.Cursor(topic, name),
+                                            new Reply.Err(
+                                                    ErrorCode.CURSOR_MOVED,
+                                                    "expected the cursor %s of %s at offset %d, but it is at %d"
+                                                            .formatted(
+                                                                    name,
+                                                                    topic,
+                                                                    fromOffset,
+                                                                    offset))));
+                        });
+    }
 
     /**
      * Deletes a named cursor. The plain name of a topic deletes it in every partition. Also

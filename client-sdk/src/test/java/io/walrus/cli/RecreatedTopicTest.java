@@ -58,7 +58,9 @@ class RecreatedTopicTest extends CliAtServer {
                 request ->
                         request instanceof PinnedCommand
                                 ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command: FOR")
-                                : recreated(request));
+                                : request instanceof Command.State
+                                        ? recreated(request)
+                                        : log.apply(request));
 
         assertThat(run(line.split(" ", -1)).out()).contains("first");
         assertThat(server.received()).filteredOn(PinnedCommand.class::isInstance).hasSize(1);

@@ -76,7 +76,8 @@ final class FaultyLog {
     }
 
     private Reply answer(Request request) {
-        if (request instanceof Command.AppendNumbered append) {
+        if (request instanceof Command command
+                && command.unpinned() instanceof Command.AppendNumbered append) {
             return append(append);
         }
         if (request instanceof PinnedCommand pinned

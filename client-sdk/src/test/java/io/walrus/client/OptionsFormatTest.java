@@ -19,6 +19,7 @@ class OptionsFormatTest {
                 new TopicReaderOptions()
                         .setStart(new Place(2, 3))
                         .setStarts(Map.of(1, new Place(4, 5)))
+                        .setEnds(Map.of(1, new Place(6, 7)))
                         .setStartOffset(9)
                         .setStartAtEnd()
                         .setTopicId(4)
@@ -36,6 +37,7 @@ class OptionsFormatTest {
                 new TopicTakerOptions().setEntriesMax(1).setEndingAtEnd(true),
                 new TopicGroupOptions()
                         .setStart(new Place(2, 3))
+                        .setStartOffset(5)
                         .setDeliveriesMax(4)
                         .setDeadLetters("dead")
                         .setOrderedByKey(true),

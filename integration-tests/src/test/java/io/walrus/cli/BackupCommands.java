@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.vertx.core.Future;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.io.ByteArrayOutputStream;
@@ -47,13 +48,14 @@ public final class BackupCommands {
 
     private record OneThread(Connection connection) implements BackupCalls.Link {
         @Override
-        public Reply ask(Command command) {
-            return connection.ask(command);
+        public Future<Reply> send(Command command) {
+            return Future.succeededFuture(connection.ask(command));
         }
 
         @Override
-        public void pause(long millis) {
+        public Future<?> pause(long millis) {
             connection.pause(millis);
+            return Future.succeededFuture();
         }
 
         @Override

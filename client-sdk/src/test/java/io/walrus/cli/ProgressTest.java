@@ -10,13 +10,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-class PutProgressTest {
+class ProgressTest {
 
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @Test
     void typedLinesShowNoProgressBar() {
-        show(true, PutProgress.UNKNOWN_BYTES);
+        show(true, Progress.UNKNOWN_BYTES);
         assertThat(err.size()).isZero();
     }
 
@@ -25,7 +25,7 @@ class PutProgressTest {
         show(true, 2 << 20);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("put").contains("2/2 MiB");
         err.reset();
-        show(false, PutProgress.UNKNOWN_BYTES);
+        show(false, Progress.UNKNOWN_BYTES);
         assertThat(err.size()).isPositive();
     }
 
@@ -41,7 +41,7 @@ class PutProgressTest {
                         false,
                         StandardCharsets.UTF_8,
                         Path.of("never-written"));
-        try (PutProgress progress = PutProgress.to(streams, sizeBytes)) {
+        try (Progress progress = Progress.ofInput(streams, "put", sizeBytes)) {
             progress.step(2 << 20);
         }
     }
