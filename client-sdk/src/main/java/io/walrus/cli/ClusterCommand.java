@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus cluster …}: how the cluster stands. */
 @CommandLine.Command(
         name = "cluster",
-        description = "Inspect the cluster, set its defaults, and give up lost data.",
+        description = "Inspect the cluster, set its defaults, upgrade it, and give up lost data.",
         mixinStandardHelpOptions = true,
         subcommands = {
             ClusterInfoCommand.class,
@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
             ClusterLeasesCommand.class,
             ClusterReplicasCommand.class,
             ClusterRetentionCommand.class,
+            ClusterUpgradeCommand.class,
             ClusterAcceptLossCommand.class
         })
 final class ClusterCommand implements Runnable {

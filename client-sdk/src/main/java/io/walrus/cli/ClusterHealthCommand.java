@@ -73,6 +73,17 @@ final class ClusterHealthCommand implements Callable<Integer> {
                     "Note: nodes %s run an earlier release, which does not report a failed log, damage or the state of groups.\n"
                             .formatted(verdict.partlyChecked()));
         }
+        verdict.levels()
+                .filter(levels -> !levels.higher().isEmpty())
+                .ifPresent(
+                        levels ->
+                                text.append(
+                                        ("Note: the feature level is "
+                                                                + levels.summary()
+                                                                + ". "
+                                                                + levels.waiting())
+                                                        .strip()
+                                                + "\n"));
         return text.toString();
     }
 
@@ -98,6 +109,7 @@ final class ClusterHealthCommand implements Callable<Integer> {
         if (!verdict.partlyChecked().isEmpty()) {
             json.put("partly_checked", verdict.partlyChecked());
         }
+        verdict.levels().ifPresent(levels -> json.put("feature_level", levels.json()));
         if (!health.warnings().isEmpty()) {
             json.put("warnings", health.warnings());
         }

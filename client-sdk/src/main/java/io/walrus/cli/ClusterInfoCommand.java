@@ -54,7 +54,13 @@ final class ClusterInfoCommand implements Runnable {
             table.row("kafka bootstrap", String.join(",", cluster.kafkaAddresses()));
         }
         HealthVerdict.in(group.root().connect(spec.commandLine(), server).ask(new Command.Health()))
-                .ifPresent(verdict -> table.row("health", summary(verdict)));
+                .ifPresent(
+                        verdict -> {
+                            verdict.levels()
+                                    .ifPresent(
+                                            levels -> table.row("feature level", levels.summary()));
+                            table.row("health", summary(verdict));
+                        });
         return table.text();
     }
 

@@ -7,6 +7,7 @@ import io.walrus.cli.HealthVerdict.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,8 @@ final class EarlierReleaseHealth {
                 health.reasons,
                 answering.stream().map(NodeAnswer::id).toList(),
                 topics.size(),
-                visible);
+                visible,
+                Optional.empty());
     }
 
     private void checkLeader(ClusterView cluster, List<NodeAnswer> answering) {

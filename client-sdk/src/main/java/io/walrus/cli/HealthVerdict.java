@@ -11,9 +11,14 @@ import java.util.stream.Stream;
  * A node's reply to HEALTH.
  *
  * @param partlyChecked the nodes that run an earlier release, which does not report all faults
+ * @param levels empty if the node runs an earlier release or is not serving
  */
 record HealthVerdict(
-        List<Reason> reasons, List<Integer> partlyChecked, int topics, int partitions) {
+        List<Reason> reasons,
+        List<Integer> partlyChecked,
+        int topics,
+        int partitions,
+        Optional<FeatureLevels> levels) {
 
     static final String HEALTHY = "healthy";
     static final String DEGRADED = "degraded";
@@ -69,7 +74,9 @@ record HealthVerdict(
                                 .map(node -> ((Number) node).intValue())
                                 .toList(),
                         json.getInteger("topics"),
-                        json.getInteger("partitions")));
+                        json.getInteger("partitions"),
+                        Optional.ofNullable(json.getJsonObject("feature_level"))
+                                .map(FeatureLevels::new)));
     }
 
     /** The worst verdict among the reasons. */
@@ -96,6 +103,7 @@ record HealthVerdict(
                 Stream.concat(reasons.stream(), more.stream()).toList(),
                 partlyChecked,
                 topics,
-                partitions);
+                partitions,
+                levels);
     }
 }

@@ -438,6 +438,26 @@ public interface WalrusClient {
     Future<JsonObject> metrics();
 
     /**
+     * Reports the cluster's feature level, and what an upgrade would enable.
+     *
+     * @return a future with a JSON object that includes the {@code current} level, and the highest
+     *     one that is {@code possible} with the present members
+     */
+    default Future<JsonObject> featureLevels() {
+        return acceptedJson(new Command.Health())
+                .map(health -> health.getJsonObject("feature_level"));
+    }
+
+    /**
+     * Raises the cluster's feature level, unless it is already that high. This cannot be undone,
+     * and the cluster then admits no node that lacks the level. The future fails with {@code
+     * UNSUPPORTED} while a member lacks it.
+     */
+    default Future<Void> upgradeCluster(int level) {
+        return accepted(new Command.Upgrade(level)).mapEmpty();
+    }
+
+    /**
      * Sends any protocol command.
      *
      * @return a future with the server's reply. An error reply does not fail the future, but is

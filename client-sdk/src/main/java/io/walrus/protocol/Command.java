@@ -108,6 +108,16 @@ public sealed interface Command extends Request {
     /** Checks every node, and returns the cluster's health as JSON. */
     record Health() implements Command {}
 
+    /** Permanently raises the cluster's feature level, unless it is already that high. */
+    record Upgrade(int level) implements Command {
+        public Upgrade {
+            if (level < 1) {
+                throw new IllegalArgumentException(
+                        "a feature level must be 1 or more, got " + level);
+            }
+        }
+    }
+
     /** Returns the entry at a place without moving any cursor. */
     record Fetch(String topic, int segment, long offset) implements OnTopic {
         public Fetch {

@@ -439,7 +439,16 @@ public enum Verb {
     GIVEUP(LossVerbs.GIVEUP),
     DIGEST(BackupVerbs.DIGEST),
     KREADERS(RecordVerbs.KREADERS),
-    KGROUP(RecordVerbs.KGROUP);
+    KGROUP(RecordVerbs.KGROUP),
+    UPGRADE(
+            Command.Upgrade.class,
+            Effect.REPEATABLE,
+            Group.CHANGE,
+            Access.ADMIN_ON_ALL,
+            ReplyForm.OK,
+            "UPGRADE <level>",
+            in -> new Command.Upgrade(in.integer()),
+            (upgrade, out) -> out.number(upgrade.level()));
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -212,6 +212,7 @@ class RoundTripTest {
                 topic.map(RecordCommand.Commits::new),
                 offset.map(BackupCommand.Catalog::new),
                 topic.map(LossCommand.Missing::new),
+                small.map(Command.Upgrade::new),
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),

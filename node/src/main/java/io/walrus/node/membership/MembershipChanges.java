@@ -30,4 +30,7 @@ public interface MembershipChanges {
      * @param force also if it alone held entries
      */
     Future<Reply> remove(int node, boolean force);
+
+    /** Raises the cluster's feature level, which then admits no member that lacks it. */
+    Future<Reply> upgrade(int level);
 }

@@ -225,6 +225,11 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     @Override
+    public Future<Reply> upgrade(int level) {
+        return ours(Upgrades.upgrade(metadata, level));
+    }
+
+    @Override
     public Future<Reply> remove(int node, boolean force) {
         ClusterMetadata view = metadata.view();
         if (node == nodeId || view.node(node).isEmpty()) {

@@ -3,12 +3,15 @@ package io.walrus.node.observe;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.Command;
@@ -17,6 +20,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +49,11 @@ public final class HealthCheck {
         boolean hasLease();
 
         ReplicaCounts replicaCounts();
+
+        /** The feature level that each member last advertised to this node. */
+        default Map<Integer, Integer> featureLevels() {
+            return Map.of();
+        }
 
         default SecurityState security() {
             return SecurityState.NONE;
@@ -141,7 +150,24 @@ public final class HealthCheck {
                 self.hasLease(),
                 self.replicaCounts().lagging(),
                 faults,
-                true);
+                true,
+                FeatureLevel.NEWEST,
+                waitingForUpgrade());
+    }
+
+    private List<String> waitingForUpgrade() {
+        List<String> waiting = new ArrayList<>();
+        if (self.view().featureLevel() < FeatureLevel.OPERATIONS) {
+            if (parts.plane().rebalancing().waitingFor().equals(RebalanceReport.UPGRADE)) {
+                waiting.add("rebalancing (level 8)");
+            }
+            DiskUsage disk = parts.plane().survey().disks().get(self.id());
+            if (disk != null && disk.isNearlyFull(false)) {
+                waiting.add(
+                        "avoiding the nearly full disk of node %d (level 8)".formatted(self.id()));
+            }
+        }
+        return waiting;
     }
 
     /** No client waits for the other two shares. */
@@ -186,9 +212,9 @@ public final class HealthCheck {
     private Verdict decide(List<NodeCondition> conditions) {
         ClusterMetadata view = self.view();
         ReplicaCounts replicas = self.replicaCounts();
+        Map<Integer, Integer> levels = self.featureLevels();
         return Verdict.of(
-                conditions.get(0),
-                conditions,
+                conditions.stream().map(node -> node.withLevelFrom(levels)).toList(),
                 view,
                 replicas.segments() - replicas.lagging(),
                 nodes -> topics.in(view, nodes));

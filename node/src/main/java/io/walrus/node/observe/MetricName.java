@@ -16,6 +16,12 @@ enum MetricName {
             Type.GAUGE,
             "",
             "1 while the verdict has the reason in the label `reason`, otherwise 0"),
+    FEATURE_LEVEL("feature.level", Type.GAUGE, "", "The cluster's feature level"),
+    FEATURE_LEVEL_POSSIBLE(
+            "feature.level.possible",
+            Type.GAUGE,
+            "",
+            "The highest feature level that every member supports"),
     APPENDED_ENTRIES(
             "appended.entries",
             Type.COUNTER,

@@ -2,8 +2,10 @@ package io.walrus.node.observe;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -12,6 +14,8 @@ import java.util.Set;
  * @param metadataLeader the leader that it knows; 0 if none
  * @param laggingSegments the open segments that lack a replica only because a follower lags
  * @param isComplete false for an earlier release, which does not report all of its faults
+ * @param featureLevel the highest level that it supports; 0 if that is not known
+ * @param waitingForUpgrade its background work that needs a higher level
  */
 public record NodeCondition(
         int id,
@@ -19,10 +23,41 @@ public record NodeCondition(
         boolean hasLease,
         long laggingSegments,
         List<HealthReason> faults,
-        boolean isComplete) {
+        boolean isComplete,
+        int featureLevel,
+        List<String> waitingForUpgrade) {
 
     private static final Set<HealthCode> WRITE_FAULTS =
             Set.of(HealthCode.LOG_FAILED, HealthCode.DISK_FULL, HealthCode.DISK_HANGS);
+
+    /** The condition of a node that has not reported its feature level. */
+    NodeCondition(
+            int id,
+            int metadataLeader,
+            boolean hasLease,
+            long laggingSegments,
+            List<HealthReason> faults,
+            boolean isComplete) {
+        this(id, metadataLeader, hasLease, laggingSegments, faults, isComplete, 0, List.of());
+    }
+
+    /** Fills in a missing feature level from what the members last said on their Raft ports. */
+    NodeCondition withLevelFrom(Map<Integer, Integer> lastSaid) {
+        int said = lastSaid.getOrDefault(id, 0);
+        // A node that was downgraded may not have said so to this one.
+        boolean isOutdated = !isComplete && said >= FeatureLevel.RECOVERY;
+        return featureLevel > 0 || isOutdated
+                ? this
+                : new NodeCondition(
+                        id,
+                        metadataLeader,
+                        hasLease,
+                        laggingSegments,
+                        faults,
+                        isComplete,
+                        said,
+                        waitingForUpgrade);
+    }
 
     /** The condition of a node that has not answered. */
     static NodeCondition down(int id, String cause) {
@@ -59,6 +94,8 @@ public record NodeCondition(
                 .put("has_lease", hasLease)
                 .put("lagging_segments", laggingSegments)
                 .put("faults", rows)
+                .put("feature_level", featureLevel)
+                .put("waiting_for_upgrade", new JsonArray(waitingForUpgrade))
                 .encode();
     }
 
@@ -72,7 +109,11 @@ public record NodeCondition(
                 json.getJsonArray("faults").stream()
                         .map(row -> faultIn((JsonObject) row, id))
                         .toList(),
-                true);
+                true,
+                json.getInteger("feature_level", 0),
+                json.getJsonArray("waiting_for_upgrade", new JsonArray()).stream()
+                        .map(String::valueOf)
+                        .toList());
     }
 
     private static HealthReason faultIn(JsonObject row, int node) {

@@ -116,6 +116,13 @@ public final class NodeMetrics implements StorageObserver {
     }
 
     private void registerHealth() {
+        gauge(MetricName.FEATURE_LEVEL, node -> node.view().featureLevel());
+        gauge(
+                MetricName.FEATURE_LEVEL_POSSIBLE,
+                node ->
+                        Math.max(
+                                node.view().featureLevel(),
+                                ofVerdict(last -> last.upgrade().possible())));
         gauge(MetricName.HEALTH, node -> ofVerdict(last -> last.status().number));
         for (HealthCode code : HealthCode.values()) {
             gauge(

@@ -199,6 +199,7 @@ public final class NodeReports {
         metrics.set("replicas", replicas.summary());
         metrics.set("stalled", replicas.stalled());
         metrics.put("retention", view.get().retention().word());
+        metrics.put("feature_level", view.get().featureLevel());
         replicas.addConditions(metrics);
         replicas.addBalance(metrics);
         return text(metrics);

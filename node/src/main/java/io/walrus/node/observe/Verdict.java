@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
  * @param reasons the most serious first; empty if the cluster is healthy
  * @param partlyChecked the nodes that run an earlier release, which does not report all faults
  */
-public record Verdict(int node, List<HealthReason> reasons, List<Integer> partlyChecked) {
+public record Verdict(
+        int node, List<HealthReason> reasons, List<Integer> partlyChecked, UpgradeStatus upgrade) {
 
     /** These reasons say which data is out of reach, and therefore why requests fail. */
     private static final Set<HealthCode> UNREACHABLE =
@@ -53,23 +54,26 @@ public record Verdict(int node, List<HealthReason> reasons, List<Integer> partly
 
     /** The verdict of a node that is starting or stopping. */
     public static Verdict notServing(int node) {
-        return new Verdict(node, List.of(HealthReason.of(HealthCode.NOT_SERVING, node)), List.of());
+        return new Verdict(
+                node,
+                List.of(HealthReason.of(HealthCode.NOT_SERVING, node)),
+                List.of(),
+                UpgradeStatus.UNKNOWN);
     }
 
     /**
      * Decides from what the nodes have reported; no I/O.
      *
-     * @param own the condition of the node that asks
-     * @param nodes the condition of every member, including that node
+     * @param nodes the condition of every member, starting with the node that asks
      * @param shortSegments the segments with too few live replicas, according to the metadata
      * @param topicFaults finds the partitions that cannot be served by the given nodes
      */
     static Verdict of(
-            NodeCondition own,
             List<NodeCondition> nodes,
             ClusterMetadata view,
             long shortSegments,
             Function<TopicFaults.Nodes, List<HealthReason>> topicFaults) {
+        NodeCondition own = nodes.get(0);
         List<HealthReason> reasons = new ArrayList<>();
         nodes.forEach(node -> reasons.addAll(node.faults()));
         Set<Integer> up = idsOf(nodes, NodeCondition::isUp);
@@ -102,7 +106,8 @@ public record Verdict(int node, List<HealthReason> reasons, List<Integer> partly
         return new Verdict(
                 own.id(),
                 List.copyOf(reasons),
-                List.copyOf(idsOf(nodes, node -> !node.isComplete())));
+                List.copyOf(idsOf(nodes, node -> !node.isComplete())),
+                UpgradeStatus.of(view, nodes));
     }
 
     private static void addLeases(List<HealthReason> reasons, List<NodeCondition> nodes) {
@@ -156,10 +161,12 @@ public record Verdict(int node, List<HealthReason> reasons, List<Integer> partly
                             .put("message", (isShown ? reason : reason.withoutDetail()).message());
             rows.add(reason.node() == 0 ? row : row.put("node", reason.node()));
         }
-        return new JsonObject()
-                .put("verdict", status().label())
-                .put("reasons", rows)
-                .put("checked_by", node)
-                .put("partly_checked", new JsonArray(partlyChecked));
+        JsonObject json =
+                new JsonObject()
+                        .put("verdict", status().label())
+                        .put("reasons", rows)
+                        .put("checked_by", node)
+                        .put("partly_checked", new JsonArray(partlyChecked));
+        return upgrade.current() == 0 ? json : json.put("feature_level", upgrade.toJson());
     }
 }

@@ -282,6 +282,10 @@ final class RequestDispatcher {
                         .remove(remove.node(), remove.force())
                         .onComplete(done -> answer.accept(done.result()));
             }
+            case UPGRADE ->
+                    services.membership()
+                            .upgrade(((Command.Upgrade) command).level())
+                            .onSuccess(answer::accept);
             case FACTOR -> router.setReplicas((Command.Factor) command, answer);
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);

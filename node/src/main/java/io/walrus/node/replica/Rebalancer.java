@@ -168,9 +168,7 @@ public final class Rebalancer {
     public RebalanceReport report() {
         boolean hasWork = pendingBytes > 0 || pendingLeaders > 0;
         String waitingFor =
-                obstacle.isEmpty() && needsUpgrade()
-                        ? "feature level 8; run 'walrus cluster upgrade'"
-                        : obstacle;
+                obstacle.isEmpty() && needsUpgrade() ? RebalanceReport.UPGRADE : obstacle;
         return new RebalanceReport(
                 pendingBytes,
                 Math.max(pendingLeaders, pendingWithinTopics),

@@ -23,4 +23,7 @@ public record RebalanceReport(
         String waitingFor) {
     /** The report of a node that has had nothing to do. */
     public static final RebalanceReport IDLE = new RebalanceReport(0, 0, 0, 0, 0, 0, 0, "");
+
+    /** What rebalancing waits for in a cluster whose feature level is too low. */
+    public static final String UPGRADE = "feature level 8 ('walrus cluster upgrade')";
 }

@@ -197,6 +197,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
+    public Map<Integer, Integer> featureLevels() {
+        return raft().featureLevels();
+    }
+
+    @Override
     public boolean hasLease() {
         return leaseNanosLeft() > 0;
     }

@@ -52,10 +52,12 @@ const VERDICTS = {
 const NODE_FAULTS = {node_down: 'down', log_failed: 'log failed', disk_full: 'disk full', disk_hangs: 'disk hangs', no_lease: 'no lease', cut_off: 'cut off'};
 
 let reasons = [];
+let levels = null;
 let said = null;
 
 const healthPoller = new Poller(() => api('health'), health => {
   reasons = health.reasons;
+  levels = health.feature_level;
   const [mood, sign, sentence] = VERDICTS[health.verdict];
   const unchecked = health.partly_checked.length === 0 ? '' : ` Some nodes (${health.partly_checked.join(', ')}) run an earlier release, which does not report all faults.`;
   say(mood, sign, sentence + unchecked, causesFirst(reasons).map(reason => reason.message));
@@ -114,6 +116,14 @@ async function drawCharts(beat) {
   charts.add(hasGap ? await api('history').catch(() => [beat]) : [beat]);
 }
 
+function upgradeAdvice({current, possible, older_members: older, waiting}) {
+  return [
+    possible > current && [`Feature level ${possible} is available. To see what it enables, run `, el('code', {}, 'walrus cluster upgrade --dry-run'), '. '],
+    older.length > 0 && `The newest feature level needs the new version on ${older.map(one => `node ${one.node}`).join(', ')}. `,
+    waiting.length > 0 && `Waiting for an upgrade: ${waiting.join('; ')}.`,
+  ].flat();
+}
+
 function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
   const leader = cluster.raft.leader;
   fill(byId('cluster-tiles'), tiles([
@@ -121,7 +131,9 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     [count(topicCount), topicCount === 1 ? 'topic' : 'topics'],
     [count(partitionCount), partitionCount === 1 ? 'partition' : 'partitions'],
     [count(node.health.segmentsWithTooFewReplicas), 'under-replicated segments'],
+    [levels?.current ?? 'unknown', 'feature level'],
   ]));
+  fill(byId('upgrade'), levels?.higher_levels.length > 0 && el('p', {}, upgradeAdvice(levels)));
   fill(byId('replicas'), replicas.sentence);
   fill(byId('placement'), problems(members), members.warnings.length > 0 && warning(el('b', {}, 'Placement warnings'), el('ul', {}, members.warnings.map(text => el('li', {}, text)))),
     members.rows.map(rebalancing));

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** How reports become a verdict, and how that is shown. The simulation covers the causes. */
@@ -18,11 +20,45 @@ final class VerdictTest {
     }
 
     private static Verdict verdictOf(NodeCondition... nodes) {
-        return Verdict.of(nodes[0], List.of(nodes), ClusterMetadata.EMPTY, 0, up -> List.of());
+        return Verdict.of(List.of(nodes), ClusterMetadata.EMPTY, 0, up -> List.of());
     }
 
     private static List<HealthCode> codes(Verdict verdict) {
         return verdict.reasons().stream().map(HealthReason::code).toList();
+    }
+
+    @Test
+    void possibleUpgradeIsReportedAndLeavesTheClusterHealthy() {
+        Verdict verdict =
+                Verdict.of(
+                        List.of(supporting(1, 9, "rebalancing"), supporting(2, 8, "rebalancing")),
+                        ClusterMetadata.EMPTY,
+                        0,
+                        up -> List.of());
+
+        assertThat(verdict.reasons()).isEmpty();
+        assertThat(verdict.upgrade().possible()).isEqualTo(8);
+        assertThat(verdict.upgrade().waiting()).containsExactly("rebalancing");
+        var json = verdict.upgrade().toJson();
+        assertThat(json.getJsonArray("older_members").encode())
+                .isEqualTo("[{\"node\":2,\"level\":8}]");
+        assertThat(json.getJsonArray("higher_levels"))
+                .as("each level is described")
+                .hasSize(FeatureLevel.NEWEST - FeatureLevel.FIRST);
+    }
+
+    @Test
+    void earlierReleaseNeverCountsAsSupportingTheNewestLevel() {
+        var downgraded = new NodeCondition(2, 1, true, 0, List.of(), false);
+
+        assertThat(downgraded.withLevelFrom(Map.of(2, 9)).featureLevel()).isZero();
+        assertThat(downgraded.withLevelFrom(Map.of(2, 8)).featureLevel()).isEqualTo(8);
+        assertThat(NodeCondition.down(2, "").withLevelFrom(Map.of(2, 9)).featureLevel())
+                .isEqualTo(9);
+    }
+
+    private static NodeCondition supporting(int id, int level, String waiting) {
+        return new NodeCondition(id, 1, true, 0, List.of(), true, level, List.of(waiting));
     }
 
     @Test

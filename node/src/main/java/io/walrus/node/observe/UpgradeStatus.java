@@ -1,0 +1,115 @@
+package io.walrus.node.observe;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The cluster's feature level, and how far {@code walrus cluster upgrade} can raise it. None of
+ * this affects the verdict.
+ *
+ * @param supported the highest level that each member supports; 0 if it is not known
+ * @param waiting the background work that needs a higher level
+ */
+public record UpgradeStatus(
+        int current, SortedMap<Integer, Integer> supported, List<String> waiting) {
+
+    /** The status according to a node that is not serving. */
+    static final UpgradeStatus UNKNOWN =
+            new UpgradeStatus(0, Collections.emptySortedMap(), List.of());
+
+    private record Level(int number, String release, String enables) {}
+
+    private static final List<Level> LEVELS =
+            List.of(
+                    new Level(2, "ee2936d", "address changes"),
+                    new Level(FeatureLevel.REPLICAS, "ee2936d", "more than one replica"),
+                    new Level(FeatureLevel.GROUPS, "ee2936d", "retention and groups"),
+                    new Level(
+                            FeatureLevel.SIZES,
+                            "0.2.0",
+                            "recorded segment sizes, and lost segments that a returning node restores"),
+                    new Level(
+                            FeatureLevel.RECORDS,
+                            "0.2.0",
+                            "records, partitions, trimming and Kafka clients"),
+                    new Level(
+                            FeatureLevel.BATCHES,
+                            "0.2.0",
+                            "faster failovers and shared files for many topics"),
+                    new Level(
+                            FeatureLevel.OPERATIONS,
+                            "0.2.0",
+                            "rebalancing, zones, avoiding full disks, group moves and restores"),
+                    new Level(
+                            FeatureLevel.RECOVERY,
+                            "0.3.0",
+                            "accepting losses, restoring single topics, and Kafka group configs"));
+
+    static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
+        var supported = new TreeMap<Integer, Integer>();
+        Set<String> waiting = new LinkedHashSet<>(waitingIn(view));
+        for (NodeCondition node : nodes) {
+            supported.put(node.id(), node.featureLevel());
+            waiting.addAll(node.waitingForUpgrade());
+        }
+        return new UpgradeStatus(view.featureLevel(), supported, List.copyOf(waiting));
+    }
+
+    private static List<String> waitingIn(ClusterMetadata view) {
+        List<String> waiting = new ArrayList<>();
+        if (view.featureLevel() < FeatureLevel.RESTORE && hasLostSegment(view)) {
+            waiting.add("restoring lost segments from nodes that have returned (level 5)");
+        }
+        if (FeatureLevel.isBatchingDue(view)) {
+            waiting.add("batching the work for many topics (level 7)");
+        }
+        return waiting;
+    }
+
+    private static boolean hasLostSegment(ClusterMetadata view) {
+        return view.topics().values().stream()
+                .flatMap(topic -> topic.segments().stream())
+                .anyMatch(segment -> segment.isLost(view));
+    }
+
+    /** The highest level that every member supports, and at least the current one. */
+    public int possible() {
+        int common = supported.values().stream().min(Integer::compare).orElse(current);
+        return Math.max(current, Math.min(common, FeatureLevel.NEWEST));
+    }
+
+    JsonObject toJson() {
+        var higher = new JsonArray();
+        for (Level level : LEVELS) {
+            if (current > 0 && level.number() > current) {
+                higher.add(
+                        new JsonObject()
+                                .put("level", level.number())
+                                .put("enables", level.enables())
+                                .put("oldest_release", level.release()));
+            }
+        }
+        var tooOld = new JsonArray();
+        supported.forEach(
+                (node, level) -> {
+                    if (current < FeatureLevel.NEWEST && level < FeatureLevel.NEWEST) {
+                        tooOld.add(new JsonObject().put("node", node).put("level", level));
+                    }
+                });
+        return new JsonObject()
+                .put("current", current)
+                .put("possible", possible())
+                .put("higher_levels", higher)
+                .put("older_members", tooOld)
+                .put("waiting", new JsonArray(waiting));
+    }
+}
