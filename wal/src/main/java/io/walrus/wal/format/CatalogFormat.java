@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * Bytes of {@code catalog.log}: a header, records, then zeros. Header and records are written
@@ -166,9 +165,6 @@ public final class CatalogFormat {
 
     /** Over {@code [at, at + head)} and the {@code tail} bytes that follow the checksum itself. */
     private static int crc(ByteBuffer bytes, int at, int head, int tail) {
-        var crc = new CRC32C();
-        crc.update(bytes.slice(at, head));
-        crc.update(bytes.slice(at + head + 4, tail));
-        return (int) crc.getValue();
+        return Crc.of(bytes.slice(at, head), bytes.slice(at + head + 4, tail));
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.wal.format;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
 
 /**
  * Bytes of {@code format.walrus}, 64 of them in two copies of 32. This layout never changes, in no
@@ -48,7 +47,7 @@ public final class DirectoryFormat {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
         for (int at = 0; at < BYTES; at += COPY_BYTES) {
             bytes.putLong(at, MAGIC).putInt(at + 8, version).putLong(at + 16, createdMillis);
-            bytes.putInt(at + CRC, crc(bytes, at));
+            bytes.putInt(at + CRC, Crc.of(bytes, at, CRC));
         }
         return bytes;
     }
@@ -76,12 +75,6 @@ public final class DirectoryFormat {
     private static boolean isWhole(ByteBuffer bytes, int at) {
         return at + COPY_BYTES <= bytes.limit()
                 && bytes.getLong(at) == MAGIC
-                && bytes.getInt(at + CRC) == crc(bytes, at);
-    }
-
-    private static int crc(ByteBuffer bytes, int at) {
-        var crc = new CRC32C();
-        crc.update(bytes.slice(at, CRC));
-        return (int) crc.getValue();
+                && bytes.getInt(at + CRC) == Crc.of(bytes, at, CRC);
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.wal.format;
 
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * The first 64 bytes of a stream's file, little-endian.
@@ -64,13 +63,13 @@ public record FileHeader(
         public void write(ByteBuffer to, int at) {
             to.putInt(at, entries);
             to.putInt(at + 4, bytes);
-            to.putInt(at + MARK_CRC_AT, crc(to, at, MARK_CRC_AT));
+            to.putInt(at + MARK_CRC_AT, Crc.of(to, at, MARK_CRC_AT));
         }
 
         /** The mark of the header at a place; none if it is torn or damaged. */
         public static Mark read(ByteBuffer from, int headerAt) {
             int at = headerAt + MARK_AT;
-            return from.getInt(at + MARK_CRC_AT) == crc(from, at, MARK_CRC_AT)
+            return from.getInt(at + MARK_CRC_AT) == Crc.of(from, at, MARK_CRC_AT)
                     ? new Mark(from.getInt(at + 4), from.getInt(at))
                     : NONE;
         }
@@ -86,7 +85,7 @@ public record FileHeader(
         to.putInt(at + 28, fileBytes);
         to.putLong(at + 32, firstOffset);
         to.putLong(at + 40, createdMillis);
-        to.putInt(at + CRC_AT, crc(to, at, CRC_AT));
+        to.putInt(at + CRC_AT, Crc.of(to, at, CRC_AT));
         Mark.NONE.write(to, at + MARK_AT);
     }
 
@@ -96,7 +95,7 @@ public record FileHeader(
                 at + BYTES <= from.limit()
                         && from.getLong(at) == MAGIC
                         && from.getInt(at + 8) == VERSION
-                        && from.getInt(at + CRC_AT) == crc(from, at, CRC_AT);
+                        && from.getInt(at + CRC_AT) == Crc.of(from, at, CRC_AT);
         return whole
                 ? new FileHeader(
                         from.getLong(at + 16),
@@ -106,11 +105,5 @@ public record FileHeader(
                         from.getLong(at + 40),
                         from.getInt(at + 28))
                 : null;
-    }
-
-    private static int crc(ByteBuffer bytes, int at, int length) {
-        var crc = new CRC32C();
-        crc.update(bytes.slice(at, length));
-        return (int) crc.getValue();
     }
 }

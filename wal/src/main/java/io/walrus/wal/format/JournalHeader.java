@@ -1,7 +1,6 @@
 package io.walrus.wal.format;
 
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * The head of a journal file: the same 64 bytes twice, at 0 and at 512, little-endian, so that a
@@ -35,7 +34,7 @@ public record JournalHeader(long sequence, int salt) {
     public ByteBuffer copy() {
         ByteBuffer bytes = LittleEndian.allocate(COPY_BYTES);
         bytes.putLong(0, MAGIC).putInt(8, FileHeader.VERSION).putInt(12, salt);
-        bytes.putLong(16, sequence).putInt(CRC_AT, crc(bytes, 0));
+        bytes.putLong(16, sequence).putInt(CRC_AT, Crc.of(bytes, 0, CRC_AT));
         return bytes;
     }
 
@@ -54,13 +53,7 @@ public record JournalHeader(long sequence, int salt) {
                 at + COPY_BYTES <= from.limit()
                         && from.getLong(at) == MAGIC
                         && from.getInt(at + 8) == FileHeader.VERSION
-                        && from.getInt(at + CRC_AT) == crc(from, at);
+                        && from.getInt(at + CRC_AT) == Crc.of(from, at, CRC_AT);
         return whole ? new JournalHeader(from.getLong(at + 16), from.getInt(at + 12)) : null;
-    }
-
-    private static int crc(ByteBuffer bytes, int at) {
-        var crc = new CRC32C();
-        crc.update(bytes.slice(at, CRC_AT));
-        return (int) crc.getValue();
     }
 }

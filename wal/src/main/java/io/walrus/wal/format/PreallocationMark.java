@@ -1,7 +1,6 @@
 package io.walrus.wal.format;
 
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * The first 8 bytes of a file that was made ahead and is not used yet, little-endian.
@@ -41,8 +40,6 @@ public final class PreallocationMark {
     }
 
     private static int crc(long streamId, int seq) {
-        var crc = new CRC32C();
-        crc.update(LittleEndian.allocate(16).putInt(MAGIC).putLong(streamId).putInt(seq).flip());
-        return (int) crc.getValue();
+        return Crc.of(LittleEndian.allocate(16).putInt(MAGIC).putLong(streamId).putInt(seq).flip());
     }
 }
