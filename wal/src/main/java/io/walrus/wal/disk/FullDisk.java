@@ -1,5 +1,6 @@
 package io.walrus.wal.disk;
 
+import java.io.FileNotFoundException;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.util.List;
@@ -35,8 +36,10 @@ public final class FullDisk {
         try (var alwaysFull = new FileOutputStream("/dev/full")) {
             alwaysFull.write(0);
             return IN_ENGLISH;
+        } catch (FileNotFoundException noSuchDevice) {
+            return IN_ENGLISH;
         } catch (IOException told) {
-            return told instanceof java.io.FileNotFoundException ? IN_ENGLISH : told.getMessage();
+            return told.getMessage();
         }
     }
 }
