@@ -1,6 +1,6 @@
 package io.walrus.node.command;
 
-import java.util.concurrent.ExecutionException;
+import io.walrus.node.task.Failures;
 import java.util.concurrent.TimeoutException;
 
 /** Why a stop was not clean, in a sentence. What was acknowledged is safe in any case. */
@@ -13,10 +13,7 @@ final class StopFailure {
             return "shutdown did not finish within %d s, exiting anyway; acknowledged entries are safe, but the next start may take longer"
                     .formatted(secondsMax);
         }
-        Throwable cause =
-                failure instanceof ExecutionException && failure.getCause() != null
-                        ? failure.getCause()
-                        : failure;
+        Throwable cause = Failures.causeOf(failure);
         return "shutdown failed: "
                 + (cause.getMessage() == null ? cause.toString() : cause.getMessage());
     }

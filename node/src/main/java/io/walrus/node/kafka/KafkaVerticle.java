@@ -4,7 +4,6 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
-import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.access.AccessRules;
@@ -54,7 +53,7 @@ final class KafkaVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
 
-        NetServer created = vertx.createNetServer(serverOptions());
+        NetServer created = vertx.createNetServer(shared.options().serverOptions(port, tls));
         return created.connectHandler(this::serve)
                 .exceptionHandler(this::onHandshakeFailure)
                 .listen()
@@ -131,29 +130,8 @@ final class KafkaVerticle extends VerticleBase {
         }
     }
 
-    private NetServerOptions serverOptions() {
-        var net =
-                new NetServerOptions()
-                        .setHost(shared.options().host())
-                        .setPort(port)
-                        .setTcpNoDelay(true)
-                        .setReuseAddress(true);
-        if (tls != null) {
-            net.setSsl(true)
-                    .setKeyCertOptions(tls.getKeyCertOptions())
-                    .setTrustOptions(tls.getTrustOptions())
-                    .setClientAuth(tls.getClientAuth())
-                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
-        }
-        return net;
-    }
-
     private long checkMillis() {
-        ProtocolOptions options = shared.options();
-        long shortest = Math.min(options.frameMillis(), options.slowReaderMillis());
-        if (options.idleMillis() > 0) {
-            shortest = Math.min(shortest, options.idleMillis());
-        }
+        long shortest = shared.options().shortestLimitMillis();
         return Math.max(1, Math.min(KafkaConnection.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
     }
 }

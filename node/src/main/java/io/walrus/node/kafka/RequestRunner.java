@@ -5,6 +5,7 @@ import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.ReplyMemory;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
@@ -14,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -314,10 +314,7 @@ final class RequestRunner {
 
     /** A Produce with {@code acks=0} has no error reply, so its client learns by the close. */
     private static Result errorOf(KafkaRequest request, Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null
-                        ? failure.getCause()
-                        : failure;
+        Throwable cause = Failures.causeOf(failure);
         if (!(cause instanceof ApiException)) {
             report(request, cause);
         }

@@ -1,5 +1,9 @@
 package io.walrus.node.protocol;
 
+import io.vertx.core.net.NetServerOptions;
+import io.vertx.core.net.ServerSSLOptions;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Settings and limits of client connections.
  *
@@ -34,6 +38,30 @@ public record ProtocolOptions(
         require(0 <= idleMillis, "an idle timeout of at least 0 (0 disables it)", idleMillis);
         require(1 <= frameMillis, "a frame timeout of at least 1 ms", frameMillis);
         require(1 <= slowReaderMillis, "a slow-reader timeout of at least 1 ms", slowReaderMillis);
+    }
+
+    /** Returns the socket options of a listener for clients, with TLS unless that is null. */
+    public NetServerOptions serverOptions(int port, @Nullable ServerSSLOptions tls) {
+        var net =
+                new NetServerOptions()
+                        .setHost(host)
+                        .setPort(port)
+                        .setTcpNoDelay(true)
+                        .setReuseAddress(true);
+        if (tls != null) {
+            net.setSsl(true)
+                    .setKeyCertOptions(tls.getKeyCertOptions())
+                    .setTrustOptions(tls.getTrustOptions())
+                    .setClientAuth(tls.getClientAuth())
+                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
+        }
+        return net;
+    }
+
+    /** Returns the shortest of the time limits for a connection. */
+    public long shortestLimitMillis() {
+        long shortest = Math.min(frameMillis, slowReaderMillis);
+        return idleMillis > 0 ? Math.min(shortest, idleMillis) : shortest;
     }
 
     private static void require(boolean ok, String expected, long found) {

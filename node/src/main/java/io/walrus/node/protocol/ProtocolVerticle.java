@@ -4,7 +4,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
-import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.access.AccessGate;
@@ -73,7 +72,7 @@ public final class ProtocolVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
 
-        server = vertx.createNetServer(serverOptions());
+        server = vertx.createNetServer(options.serverOptions(port, tls));
         return server.connectHandler(this::serve).listen();
     }
 
@@ -82,34 +81,16 @@ public final class ProtocolVerticle extends VerticleBase {
         return context;
     }
 
-    private NetServerOptions serverOptions() {
-        var net =
-                new NetServerOptions()
-                        .setHost(options.host())
-                        .setPort(port)
-                        .setTcpNoDelay(true)
-                        .setReuseAddress(true);
-        if (tls != null) {
-            net.setSsl(true)
-                    .setKeyCertOptions(tls.getKeyCertOptions())
-                    .setTrustOptions(tls.getTrustOptions())
-                    .setClientAuth(tls.getClientAuth())
-                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
-        }
-        return net;
-    }
-
     /** Takes other certificates for connections from now on; any thread. */
     public Future<Void> secure(ServerSSLOptions changed) {
         return server.updateSSLOptions(changed).mapEmpty();
     }
 
     private long checkMillis() {
-        long shortest = Math.min(options.frameMillis(), options.slowReaderMillis());
-        if (options.idleMillis() > 0) {
-            shortest = Math.min(shortest, options.idleMillis());
-        }
-        return Math.max(1, Math.min(ClientSession.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
+        return Math.max(
+                1,
+                Math.min(ClientSession.STALL_MILLIS, options.shortestLimitMillis())
+                        / CHECKS_PER_LIMIT);
     }
 
     private void checkSoon() {

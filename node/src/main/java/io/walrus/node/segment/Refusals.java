@@ -3,11 +3,11 @@ package io.walrus.node.segment;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.node.storage.SegmentStateException;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +18,7 @@ public final class Refusals {
 
     public static Reply.Err of(Throwable failure) {
         OutOfMemory.check(failure);
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null
-                        ? failure.getCause()
-                        : failure;
+        Throwable cause = Failures.causeOf(failure);
         if (cause instanceof RefusedException refused) {
             return refused.reply();
         }

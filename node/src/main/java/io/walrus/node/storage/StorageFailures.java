@@ -1,8 +1,8 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalException;
-import java.util.concurrent.CompletionException;
 
 /**
  * Turns the engine's exceptions into outcomes, which answer "may I retry?" and "may it have
@@ -18,18 +18,12 @@ final class StorageFailures {
     }
 
     static boolean is(WalException.Kind kind, Throwable failure) {
-        return causeOf(failure) instanceof WalException refused && refused.kind() == kind;
-    }
-
-    private static Throwable causeOf(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null
-                ? failure.getCause()
-                : failure;
+        return Failures.causeOf(failure) instanceof WalException refused && refused.kind() == kind;
     }
 
     static AppendOutcome outcomeOf(Throwable failure) {
         OutOfMemory.check(failure);
-        Throwable cause = causeOf(failure);
+        Throwable cause = Failures.causeOf(failure);
         if (cause instanceof WalException refused && !refused.mayHaveHappened()) {
             boolean passes =
                     refused.kind() == WalException.Kind.FULL
