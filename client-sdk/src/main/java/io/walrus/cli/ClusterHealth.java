@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,8 +30,6 @@ record ClusterHealth(
         Set<Integer> draining,
         ReplicaView replicas,
         List<String> clusterWarnings) {
-
-    private static final String NODE_DOWN = "node_down";
 
     /** One node: what it said, or null if it did not answer. */
     record NodeAnswer(int id, String address, ClusterView view) {}
@@ -88,7 +87,8 @@ record ClusterHealth(
             boolean isReached =
                     node.view() != null && (answeredBy == null || answeredBy == node.id());
             if (!isReached
-                    && verdict.withCode(NODE_DOWN).noneMatch(down -> down.node() == node.id())) {
+                    && verdict.withCode(HealthCode.NODE_DOWN)
+                            .noneMatch(down -> down.node() == node.id())) {
                 String message =
                         "Node %d at %s is not responding to this client%s. Check the node, and the network between the two."
                                 .formatted(
@@ -97,9 +97,7 @@ record ClusterHealth(
                                         answeredBy == null
                                                 ? ""
                                                 : " (node " + answeredBy + " answers there)");
-                reasons.add(
-                        new HealthVerdict.Reason(
-                                NODE_DOWN, HealthVerdict.DEGRADED, true, node.id(), 1, message));
+                reasons.add(HealthVerdict.Reason.of(HealthCode.NODE_DOWN, node.id(), 1, message));
             }
         }
         return reasons;

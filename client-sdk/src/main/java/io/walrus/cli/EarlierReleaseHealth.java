@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.ClusterHealth.NodeAnswer;
 import io.walrus.cli.HealthVerdict.Reason;
+import io.walrus.protocol.HealthCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,15 +46,17 @@ final class EarlierReleaseHealth {
         partitions.forEach((name, state) -> health.checkPartition(name, state, unwritable));
         answering.forEach(health::checkNode);
         if (replicas != null && replicas.tooFew() > 0) {
-            health.risk(
-                    "too_few_replicas",
-                    replicas.tooFew(),
-                    "Some segments have too few replicas. Stop no other node until they are copied.");
+            health.reasons.add(
+                    Reason.of(
+                            HealthCode.TOO_FEW_REPLICAS,
+                            0,
+                            replicas.tooFew(),
+                            "Some segments have too few replicas. Stop no other node until they are copied."));
         }
         if (cluster.clusterWarnings().stream().anyMatch(text -> text.startsWith("a restore "))) {
-            health.risk(
-                    "restore_unfinished",
-                    1,
+            health.add(
+                    HealthCode.RESTORE_UNFINISHED,
+                    0,
                     "A restore from a backup is unfinished. Wait for 'walrus restore', or run it again.");
         }
         return new HealthVerdict(
@@ -76,8 +79,8 @@ final class EarlierReleaseHealth {
                     cluster.hasLeader()
                             ? "The nodes disagree about the metadata leader: " + leaders
                             : "Node " + cluster.nodeId() + " does not know of a metadata leader";
-            outage(
-                    "no_metadata_leader",
+            add(
+                    HealthCode.NO_METADATA_LEADER,
                     0,
                     problem + ". Start the missing nodes, or check the network.");
         }
@@ -86,16 +89,16 @@ final class EarlierReleaseHealth {
     private void checkPartition(String name, JsonObject state, Set<Integer> unwritable) {
         Integer leader = state.getInteger("leader_node");
         if (leader == null || unwritable.contains(leader)) {
-            outage(
-                    "no_topic_leader",
+            add(
+                    HealthCode.NO_TOPIC_LEADER,
                     0,
                     "Topic %s has no reachable leader that can write. Bring back the nodes that are listed."
                             .formatted(name));
         }
         JsonArray missing = state.getJsonArray("missing_segments");
         if (missing != null && !missing.isEmpty()) {
-            outage(
-                    "segments_missing",
+            add(
+                    HealthCode.SEGMENTS_MISSING,
                     0,
                     "Topic %s is missing segments %s. Bring back the nodes that held them."
                             .formatted(name, missing.encode()));
@@ -107,29 +110,21 @@ final class EarlierReleaseHealth {
             String message =
                     "On node %d, %s. The node's log has the cause.".formatted(node.id(), stall);
             if (stall.startsWith("the seal") || stall.startsWith("the rollover")) {
-                outage("seal_stalled", node.id(), message);
+                add(HealthCode.SEAL_STALLED, node.id(), message);
             } else {
-                fault("copy_stalled", node.id(), message);
+                add(HealthCode.COPY_STALLED, node.id(), message);
             }
         }
         if (node.view().isDiskFull()) {
-            fault(
-                    "disk_full",
+            add(
+                    HealthCode.DISK_FULL,
                     node.id(),
                     "Node %d cannot write, because its disk is full. Free some space."
                             .formatted(node.id()));
         }
     }
 
-    private void outage(String code, int node, String message) {
-        reasons.add(new Reason(code, HealthVerdict.FAILING, true, node, 1, message));
-    }
-
-    private void fault(String code, int node, String message) {
-        reasons.add(new Reason(code, HealthVerdict.DEGRADED, true, node, 1, message));
-    }
-
-    private void risk(String code, long count, String message) {
-        reasons.add(new Reason(code, HealthVerdict.DEGRADED, false, 0, count, message));
+    private void add(HealthCode code, int node, String message) {
+        reasons.add(Reason.of(code, node, 1, message));
     }
 }

@@ -2,6 +2,8 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -20,10 +22,6 @@ record HealthVerdict(
         int partitions,
         Optional<FeatureLevels> levels) {
 
-    static final String HEALTHY = "healthy";
-    static final String DEGRADED = "degraded";
-    static final String FAILING = "failing";
-
     /**
      * One reason for which the cluster is not healthy.
      *
@@ -33,6 +31,12 @@ record HealthVerdict(
      */
     record Reason(
             String code, String verdict, boolean failsCheck, int node, long count, String message) {
+
+        /** A reason that the command line has found itself. */
+        static Reason of(HealthCode code, int node, long count, String message) {
+            return new Reason(
+                    code.label(), code.status().label(), code.failsCheck(), node, count, message);
+        }
 
         private static Reason of(JsonObject json) {
             return new Reason(
@@ -82,11 +86,12 @@ record HealthVerdict(
     /** The worst verdict among the reasons. */
     String word() {
         if (reasons.isEmpty()) {
-            return HEALTHY;
+            return HealthStatus.HEALTHY.label();
         }
-        return reasons.stream().allMatch(reason -> reason.verdict().equals(DEGRADED))
-                ? DEGRADED
-                : FAILING;
+        return reasons.stream()
+                        .allMatch(reason -> reason.verdict().equals(HealthStatus.DEGRADED.label()))
+                ? HealthStatus.DEGRADED.label()
+                : HealthStatus.FAILING.label();
     }
 
     /** The messages of the reasons that fail the check. */
@@ -94,8 +99,8 @@ record HealthVerdict(
         return reasons.stream().filter(Reason::failsCheck).map(Reason::message).toList();
     }
 
-    Stream<Reason> withCode(String code) {
-        return reasons.stream().filter(reason -> reason.code().equals(code));
+    Stream<Reason> withCode(HealthCode code) {
+        return reasons.stream().filter(reason -> reason.code().equals(code.label()));
     }
 
     HealthVerdict plus(List<Reason> more) {

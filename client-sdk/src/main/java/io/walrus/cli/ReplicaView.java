@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.HealthCode;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -41,7 +42,7 @@ record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copyi
     /** Takes the count from a verdict, which is newer, so that the two cannot disagree. */
     ReplicaView asOf(HealthVerdict verdict) {
         long count =
-                verdict.withCode("too_few_replicas")
+                verdict.withCode(HealthCode.TOO_FEW_REPLICAS)
                         .mapToLong(HealthVerdict.Reason::count)
                         .findFirst()
                         .orElse(verdict.reasons().isEmpty() ? 0 : tooFew);

@@ -7,6 +7,7 @@ import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.Verdict;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.HashMap;
@@ -63,7 +64,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
         long end = cluster.time.millis() + HEALTHY_MILLIS_MAX;
         for (Node node : cluster.serving()) {
             for (Verdict verdict = node.health().verdict();
-                    verdict.status() != Verdict.Status.HEALTHY;
+                    verdict.status() != HealthStatus.HEALTHY;
                     verdict = node.health().verdict()) {
                 if (cluster.time.millis() > end) {
                     throw new AssertionError("HealthIsHonest: after convergence, got " + verdict);
@@ -176,7 +177,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
                             if (failure != null) {
                                 time.fail(
                                         "the health check of node " + id() + " failed: " + failure);
-                            } else if (verdict.status() == Verdict.Status.HEALTHY
+                            } else if (verdict.status() == HealthStatus.HEALTHY
                                     && isStuck.getAsBoolean()) {
                                 time.fail(
                                         "HealthIsHonest: node %d reports healthy, but a client is stuck at %s with %s"

@@ -11,13 +11,13 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.observe.HealthCode;
 import io.walrus.node.observe.HealthReason;
 import io.walrus.node.observe.Verdict;
-import io.walrus.node.observe.Verdict.Status;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.wal.sim.DiskCall;
 import java.util.List;
@@ -40,14 +40,14 @@ final class ScriptedHealthTest {
                 nodes,
                 script -> {
                     script.append(ENTRIES);
-                    assertThat(expect(script, Status.HEALTHY).reasons()).isEmpty();
+                    assertThat(expect(script, HealthStatus.HEALTHY).reasons()).isEmpty();
                     steps.accept(script);
                     NodeHealthCheck.awaitHealthy(script.cluster);
                 });
     }
 
     /** Asks every running node, and returns the last verdict. */
-    private static Verdict expect(Script script, Status status, HealthCode... codes) {
+    private static Verdict expect(Script script, HealthStatus status, HealthCode... codes) {
         List<Verdict> verdicts =
                 script.cluster.serving().stream().map(node -> node.health().verdict()).toList();
         for (Verdict verdict : verdicts) {
@@ -100,7 +100,7 @@ final class ScriptedHealthTest {
                     Verdict verdict =
                             expect(
                                     script,
-                                    Status.DEGRADED,
+                                    HealthStatus.DEGRADED,
                                     HealthCode.NODE_DOWN,
                                     HealthCode.TOO_FEW_REPLICAS);
                     assertThat(message(verdict, HealthCode.NODE_DOWN))
@@ -140,7 +140,7 @@ final class ScriptedHealthTest {
                     script.append(ENTRIES);
                     time.runFor(10_000);
 
-                    expect(script, Status.DEGRADED, HealthCode.LOG_FAILED);
+                    expect(script, HealthStatus.DEGRADED, HealthCode.LOG_FAILED);
                     follower.disk().heal();
                     follower.kill();
                     follower.start();
@@ -158,7 +158,7 @@ final class ScriptedHealthTest {
                     script.append(ENTRIES);
                     time.runFor(10_000);
 
-                    expect(script, Status.DEGRADED, HealthCode.DISK_HANGS);
+                    expect(script, HealthStatus.DEGRADED, HealthCode.DISK_HANGS);
                     follower.setDiskHangs(false);
                     time.runFor(10_000);
                 });
@@ -170,10 +170,10 @@ final class ScriptedHealthTest {
                 3,
                 script -> {
                     script.replicas().get(1).disk().leaveRoom(0);
-                    expect(script, Status.DEGRADED, HealthCode.DISK_FULL);
+                    expect(script, HealthStatus.DEGRADED, HealthCode.DISK_FULL);
 
                     script.cluster.machines.forEach(machine -> machine.disk().leaveRoom(0));
-                    expect(script, Status.FAILING, HealthCode.NO_WRITABLE_NODE);
+                    expect(script, HealthStatus.FAILING, HealthCode.NO_WRITABLE_NODE);
                     script.cluster.machines.forEach(machine -> machine.disk().heal());
                 });
     }
@@ -190,7 +190,7 @@ final class ScriptedHealthTest {
                     Verdict verdict =
                             expect(
                                     script,
-                                    Status.FAILING,
+                                    HealthStatus.FAILING,
                                     HealthCode.NO_OFFSETS,
                                     HealthCode.SEAL_STALLED);
                     assertThat(message(verdict, HealthCode.NO_OFFSETS))
@@ -208,12 +208,12 @@ final class ScriptedHealthTest {
                     Machine only = sealSingleReplica(script);
                     only.kill();
                     time.runFor(5_000);
-                    expect(script, Status.FAILING, HealthCode.SEGMENTS_UNAVAILABLE);
+                    expect(script, HealthStatus.FAILING, HealthCode.SEGMENTS_UNAVAILABLE);
 
                     only.wipe();
                     only.start();
                     time.runFor(8_000);
-                    expect(script, Status.FAILING, HealthCode.SEGMENTS_MISSING);
+                    expect(script, HealthStatus.FAILING, HealthCode.SEGMENTS_MISSING);
 
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     long id = script.clients.idOf(TOPIC).orElseThrow();
@@ -249,7 +249,7 @@ final class ScriptedHealthTest {
 
                     expect(
                             script,
-                            Status.FAILING,
+                            HealthStatus.FAILING,
                             HealthCode.ENTRIES_UNREADABLE,
                             HealthCode.COPY_STALLED);
                     script.clients.insist(new RecordCommand.Trim(TOPIC, 3));
@@ -271,7 +271,7 @@ final class ScriptedHealthTest {
 
                     expect(
                             script,
-                            Status.FAILING,
+                            HealthStatus.FAILING,
                             HealthCode.SEAL_STALLED,
                             HealthCode.SEALING,
                             HealthCode.REPLICAS_DAMAGED);
@@ -320,14 +320,14 @@ final class ScriptedHealthTest {
                 script.cluster.machine(state.topic(own).orElseThrow().lastSegment().leaderNode());
         only.kill();
         time.runFor(8_000);
-        expect(script, Status.FAILING, HealthCode.GROUP_NOT_LOADED);
+        expect(script, HealthStatus.FAILING, HealthCode.GROUP_NOT_LOADED);
 
         only.wipe();
         only.start();
         time.runFor(8_000);
         assertThat(
                         message(
-                                expect(script, Status.FAILING, HealthCode.GROUP_STATE_LOST),
+                                expect(script, HealthStatus.FAILING, HealthCode.GROUP_STATE_LOST),
                                 HealthCode.GROUP_STATE_LOST))
                 .contains(named, "'walrus ");
     }
@@ -346,7 +346,7 @@ final class ScriptedHealthTest {
                             new OperationsCommand.BeginRestore(
                                     "backup", 100, 1, 3, state.retention()));
 
-                    expect(script, Status.DEGRADED, HealthCode.RESTORE_UNFINISHED);
+                    expect(script, HealthStatus.DEGRADED, HealthCode.RESTORE_UNFINISHED);
                 });
     }
 
@@ -367,7 +367,7 @@ final class ScriptedHealthTest {
                     held.add(budget.limitBytes());
                     waiting.addLater(1, false, () -> {});
 
-                    expect(script, Status.DEGRADED, HealthCode.MEMORY_EXHAUSTED);
+                    expect(script, HealthStatus.DEGRADED, HealthCode.MEMORY_EXHAUSTED);
                     held.close();
                     waiting.close();
                 });

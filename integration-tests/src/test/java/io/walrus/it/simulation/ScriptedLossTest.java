@@ -9,9 +9,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
-import io.walrus.node.observe.HealthCode;
 import io.walrus.node.observe.HealthReason;
-import io.walrus.node.observe.Verdict;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
@@ -19,6 +17,8 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
@@ -148,7 +148,7 @@ final class ScriptedLossTest {
                     assertThat(refusal(script, new Command.Get(TOPIC)).code())
                             .isEqualTo(ErrorCode.GONE);
                     var verdict = script.cluster.serving().get(0).health().verdict();
-                    assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+                    assertThat(verdict.status()).isEqualTo(HealthStatus.FAILING);
                     assertThat(verdict.reasons())
                             .extracting(HealthReason::code)
                             .contains(HealthCode.SEGMENTS_GIVEN_UP);

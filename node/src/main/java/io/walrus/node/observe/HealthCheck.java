@@ -16,6 +16,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.walrus.node.observe;
 
+import io.walrus.protocol.HealthCode;
 import java.util.regex.Pattern;
 
 /**
@@ -31,7 +32,7 @@ public record HealthReason(HealthCode code, int node, long count, String topic, 
     public String message() {
         String example =
                 detail.isEmpty() ? "" : (count > 1 ? " (for example, " : " (") + detail + ")";
-        return filled(code.problem) + example + ". " + filled(code.advice) + ".";
+        return filled(code.problem()) + example + ". " + filled(code.advice()) + ".";
     }
 
     private String filled(String template) {

@@ -7,6 +7,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
+import io.walrus.protocol.HealthCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

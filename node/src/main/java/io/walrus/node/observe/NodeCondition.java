@@ -3,6 +3,7 @@ package io.walrus.node.observe;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.protocol.HealthCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

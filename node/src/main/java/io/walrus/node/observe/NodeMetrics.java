@@ -15,6 +15,7 @@ import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import java.time.Duration;
@@ -123,7 +124,7 @@ public final class NodeMetrics implements StorageObserver {
                         Math.max(
                                 node.view().featureLevel(),
                                 ofVerdict(last -> last.upgrade().possible())));
-        gauge(MetricName.HEALTH, node -> ofVerdict(last -> last.status().number));
+        gauge(MetricName.HEALTH, node -> ofVerdict(last -> last.status().number()));
         for (HealthCode code : HealthCode.values()) {
             gauge(
                     MetricName.HEALTH_REASON,

@@ -1,5 +1,6 @@
 package io.walrus.node.observe;
 
+import io.walrus.protocol.HealthCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -7,6 +7,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
+import io.walrus.protocol.HealthCode;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;

@@ -3,11 +3,12 @@ package io.walrus.node.observe;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -32,25 +33,6 @@ public record Verdict(
                     HealthCode.NO_OFFSETS,
                     HealthCode.SEGMENTS_UNAVAILABLE,
                     HealthCode.GROUP_NOT_LOADED);
-
-    /** The verdict in one word. The metric {@code walrus_health} reports its number. */
-    public enum Status {
-        HEALTHY(0),
-        /** The cluster serves every request, but a node is out of service or a repair is due. */
-        DEGRADED(1),
-        /** Some requests cannot be served. */
-        FAILING(2);
-
-        final int number;
-
-        Status(int number) {
-            this.number = number;
-        }
-
-        String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-    }
 
     /** The verdict of a node that is starting or stopping. */
     public static Verdict notServing(int node) {
@@ -133,8 +115,8 @@ public record Verdict(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    public Status status() {
-        return reasons.isEmpty() ? Status.HEALTHY : reasons.get(0).code().severity.status;
+    public HealthStatus status() {
+        return reasons.isEmpty() ? HealthStatus.HEALTHY : reasons.get(0).code().status();
     }
 
     public boolean has(HealthCode code) {
@@ -151,12 +133,12 @@ public record Verdict(
         for (HealthReason reason : reasons) {
             boolean isShown =
                     reason.topic().isEmpty() || visible.test(Partition.of(reason.topic()).topic());
-            HealthCode.Severity severity = reason.code().severity;
+
             var row =
                     new JsonObject()
                             .put("code", reason.code().label())
-                            .put("verdict", severity.status.label())
-                            .put("fails_check", severity.failsCheck)
+                            .put("verdict", reason.code().status().label())
+                            .put("fails_check", reason.code().failsCheck())
                             .put("count", reason.count())
                             .put("message", (isShown ? reason : reason.withoutDetail()).message());
             rows.add(reason.node() == 0 ? row : row.put("node", reason.node()));

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -72,15 +75,19 @@ final class VerdictTest {
                             "| `%s` | %s | %d |"
                                     .formatted(
                                             code.label(),
-                                            code.severity.status.label(),
-                                            code.severity.failsCheck ? 1 : 0));
+                                            code.status().label(),
+                                            code.failsCheck() ? 1 : 0));
             assertThat(HealthReason.of(code, 1).message()).doesNotContain("{");
         }
     }
 
     @Test
     void codesAreOrderedBySeverity() {
-        assertThat(List.of(HealthCode.values())).extracting(code -> code.severity).isSorted();
+        assertThat(List.of(HealthCode.values()))
+                .isSortedAccordingTo(
+                        Comparator.comparing(HealthCode::status)
+                                .thenComparing(HealthCode::failsCheck)
+                                .reversed());
     }
 
     @Test
@@ -89,7 +96,7 @@ final class VerdictTest {
 
         assertThat(codes(verdict))
                 .containsExactly(HealthCode.NO_WRITABLE_NODE, HealthCode.LOG_FAILED);
-        assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+        assertThat(verdict.status()).isEqualTo(HealthStatus.FAILING);
     }
 
     @Test
@@ -129,7 +136,7 @@ final class VerdictTest {
 
         Verdict verdict = verdictOf(node(1), NodeCondition.fromJson(new JsonObject(json)));
 
-        assertThat(verdict.status()).isEqualTo(Verdict.Status.DEGRADED);
+        assertThat(verdict.status()).isEqualTo(HealthStatus.DEGRADED);
         assertThat(verdict.reasons().get(0).message()).contains("Node 2", "on_fire");
     }
 
@@ -161,7 +168,7 @@ final class VerdictTest {
                         node(1, HealthReason.of(HealthCode.REQUESTS_FAILING, 1)),
                         node(2, HealthReason.of(HealthCode.GROUP_NOT_LOADED, 2)));
 
-        assertThat(verdict.status()).isEqualTo(Verdict.Status.FAILING);
+        assertThat(verdict.status()).isEqualTo(HealthStatus.FAILING);
         assertThat(verdict.reasons())
                 .extracting(HealthReason::code)
                 .containsExactly(HealthCode.GROUP_NOT_LOADED);

@@ -1,4 +1,4 @@
-package io.walrus.node.observe;
+package io.walrus.protocol;
 
 import java.util.Arrays;
 import java.util.Locale;
@@ -128,26 +128,26 @@ public enum HealthCode {
             "Ask that node for the details");
 
     /** What a reason means for the verdict, and for the exit code of {@code cluster health}. */
-    enum Severity {
+    private enum Severity {
         /** Some requests cannot be served. */
-        OUTAGE(Verdict.Status.FAILING, true),
+        OUTAGE(HealthStatus.FAILING, true),
         /** A node or a repair does not work, although clients may not notice. */
-        FAULT(Verdict.Status.DEGRADED, true),
+        FAULT(HealthStatus.DEGRADED, true),
         /** Every node works, but the cluster has not finished something. */
-        RISK(Verdict.Status.DEGRADED, false);
+        RISK(HealthStatus.DEGRADED, false);
 
-        final Verdict.Status status;
+        final HealthStatus status;
         final boolean failsCheck;
 
-        Severity(Verdict.Status status, boolean failsCheck) {
+        Severity(HealthStatus status, boolean failsCheck) {
             this.status = status;
             this.failsCheck = failsCheck;
         }
     }
 
-    final Severity severity;
-    final String problem;
-    final String advice;
+    private final Severity severity;
+    private final String problem;
+    private final String advice;
 
     HealthCode(Severity severity, String problem, String advice) {
         this.severity = severity;
@@ -160,7 +160,28 @@ public enum HealthCode {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    static Optional<HealthCode> labelled(String label) {
+    /** Returns the verdict to which this reason leads. */
+    public HealthStatus status() {
+        return severity.status;
+    }
+
+    /** Returns whether this reason makes {@code walrus cluster health} exit with 1. */
+    public boolean failsCheck() {
+        return severity.failsCheck;
+    }
+
+    /** Returns the template of the sentence that says what is wrong. */
+    public String problem() {
+        return problem;
+    }
+
+    /** Returns the template of the sentence that says what to do. */
+    public String advice() {
+        return advice;
+    }
+
+    /** Returns the code with that label, or empty for one that a later release has added. */
+    public static Optional<HealthCode> labelled(String label) {
         return Arrays.stream(values()).filter(code -> code.label().equals(label)).findFirst();
     }
 }
