@@ -36,6 +36,7 @@ final class CommandHelp extends Help {
                         .flatMap(mixin -> mixin.options().stream())
                         .toList();
         own.removeAll(server);
+        own.removeIf(OptionSpec::hidden);
         own.replaceAll(CommandHelp::documented);
         return optionListExcludingGroups(own)
                 + (server.isEmpty()

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus cursor commit TOPIC CURSOR PLACE}, and the same by the name of {@code seek}. */
+/** {@code walrus cursor commit TOPIC CURSOR POSITION}, and the same by the name of {@code seek}. */
 @CommandLine.Command(
         name = "commit",
         description = "Move a named cursor, creating it if necessary.",
@@ -32,9 +32,9 @@ final class CursorCommitCommand implements Runnable {
 
     @Parameters(
             index = "2",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "The next entry to read: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as -1h.")
+                    "The next entry to read: offset:N, beginning, end, or a time such as -1h.")
     private String text;
 
     @Option(
@@ -47,7 +47,7 @@ final class CursorCommitCommand implements Runnable {
         CommandLine command = spec.commandLine();
         Command.Cursor cursor = names.check(command);
         String name = cursor.name();
-        PlaceParser word = PlaceParser.parse(command, "PLACE", text);
+        PlaceParser word = PlaceParser.parse(command, "POSITION", text);
         ServerConnection connection = group.root().connect(command, server);
         TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         word.checkAppliesTo(partitions);

@@ -12,11 +12,11 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus cursor skip TOPIC [PLACE]}. */
+/** {@code walrus cursor skip TOPIC [POSITION]}. */
 @CommandLine.Command(
         name = "skip",
         description =
-                "Move a topic's shared cursor forward, past missing entries or to a given place.",
+                "Move a topic's shared cursor forward, past missing entries or to an offset or a time.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -38,9 +38,9 @@ final class CursorSkipCommand implements Runnable {
     @Parameters(
             index = "1",
             arity = "0..1",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "The next entry for 'walrus get': SEGMENT:OFFSET, offset:N, end, or a time"
+                    "The next entry for 'walrus get': offset:N, end, or a time"
                             + " such as -1h. Default: the next entry that still exists.")
     private String text;
 
@@ -48,7 +48,7 @@ final class CursorSkipCommand implements Runnable {
     public void run() {
         CommandLine command = spec.commandLine();
         topic = WalrusCommand.topicOrPartition(command, topic);
-        PlaceParser word = text == null ? null : PlaceParser.parse(command, "PLACE", text);
+        PlaceParser word = text == null ? null : PlaceParser.parse(command, "POSITION", text);
         ServerConnection connection = group.root().connect(command, server);
         TopicPartitions partitions = TopicPartitions.of(connection, topic);
         if (word != null) {

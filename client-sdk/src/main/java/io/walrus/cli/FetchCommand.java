@@ -17,8 +17,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus fetch TOPIC SEGMENT OFFSET}, and {@code walrus fetch TOPIC --offset N}. */
 @CommandLine.Command(
         name = "fetch",
-        description =
-                "Print the entry at a segment and offset, or at a topic offset, without moving a cursor.",
+        description = "Print the entry at a topic offset, without moving a cursor.",
+        customSynopsis = "walrus fetch [OPTIONS] --offset=N TOPIC",
         mixinStandardHelpOptions = true)
 final class FetchCommand implements Runnable {
 
@@ -34,24 +34,16 @@ final class FetchCommand implements Runnable {
             description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "SEGMENT",
-            description = "The segment number, starting at 1.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "SEGMENT", hidden = true)
     private Integer segment;
 
-    @Parameters(
-            index = "2",
-            arity = "0..1",
-            paramLabel = "OFFSET",
-            description = "The offset within the segment, starting at 0.")
+    @Parameters(index = "2", arity = "0..1", paramLabel = "OFFSET", hidden = true)
     private Long offset;
 
     @Option(
             names = "--offset",
             paramLabel = "N",
-            description = "The entry's topic offset, instead of SEGMENT and OFFSET.")
+            description = "The entry's topic offset, starting at 0.")
     private Long topicOffset;
 
     @Override
@@ -84,7 +76,10 @@ final class FetchCommand implements Runnable {
     private void check(CommandLine command, String name) {
         if (topicOffset == null ? offset == null : segment != null) {
             throw new CommandLine.ParameterException(
-                    command, "fetch requires either SEGMENT and OFFSET, or --offset N");
+                    command,
+                    topicOffset == null
+                            ? "fetch requires a topic offset: fetch TOPIC --offset N"
+                            : "--offset cannot be combined with SEGMENT and OFFSET");
         }
         if (topicOffset != null) {
             Limits.check(command, "--offset", topicOffset, 0, Long.MAX_VALUE);

@@ -28,9 +28,9 @@ final class GroupCreateCommand implements Runnable {
 
     @Option(
             names = "--from",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "Where a new group starts: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as"
+                    "Where a new group starts: offset:N, beginning, end, or a time such as"
                             + " -1h. It does not move an existing group. Default: beginning.")
     private String from;
 
@@ -120,7 +120,7 @@ final class GroupCreateCommand implements Runnable {
         var position = new Place(state.getInteger("segment"), state.getLong("offset"));
         String where = position + (partition.equals(group.topic()) ? "" : " in " + partition);
         String cure =
-                "To move it, run 'walrus group move %s %s PLACE --yes'"
+                "To move it, run 'walrus group move %s %s POSITION --yes'"
                         .formatted(group.topic(), group.name());
         if (!mayBeRepetition(state, position, start, isFixed)) {
             throw new CliFailure(

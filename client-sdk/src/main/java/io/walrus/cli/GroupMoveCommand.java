@@ -13,15 +13,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus group move TOPIC GROUP PLACE}. */
+/** {@code walrus group move TOPIC GROUP POSITION}. */
 @CommandLine.Command(
         name = "move",
         aliases = "seek",
-        description = "Move a group to a place or a time, to replay or skip entries.",
+        description = "Move a group to an offset or a time, to replay or skip entries.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Entries before the place count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running."
+            "Entries before that position count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running."
         })
 final class GroupMoveCommand implements Runnable {
     @Spec private CommandSpec spec;
@@ -30,9 +30,9 @@ final class GroupMoveCommand implements Runnable {
 
     @Parameters(
             index = "2",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "The next entry to deliver: SEGMENT:OFFSET, offset:N, beginning, end, or a time such as -1h.")
+                    "The next entry to deliver: offset:N, beginning, end, or a time such as -1h.")
     private String text;
 
     @Option(
@@ -54,11 +54,11 @@ final class GroupMoveCommand implements Runnable {
     public void run() {
         CommandLine command = spec.commandLine();
         group.check(command);
-        PlaceParser place = PlaceParser.parseUnambiguous(command, "PLACE", text);
+        PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
         if (!isConfirmed && !isTrial) {
             throw new CommandLine.ParameterException(
                     command,
-                    "this discards the progress of %s; add --yes to confirm, or --dry-run to see the places"
+                    "this discards the progress of %s; add --yes to confirm, or --dry-run to see the positions"
                             .formatted(group));
         }
         WalrusCommand root = WalrusCommand.rootOf(spec);

@@ -30,7 +30,7 @@ final class OutputOptions {
             paramLabel = "FORMAT",
             defaultValue = "text",
             description =
-                    "Output format: text (the entry's bytes, default), json (one line with the entry's place, key, headers and times) or hex.")
+                    "Output format: text (the entry's bytes, default), json (one line with the entry's offset, key, headers and times) or hex.")
     private Format format;
 
     @Option(

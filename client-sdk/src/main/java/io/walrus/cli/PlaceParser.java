@@ -67,7 +67,7 @@ final class PlaceParser {
             throw new CommandLine.ParameterException(
                     command,
                     name
-                            + " must be beginning, end, SEGMENT:OFFSET such as 1:0, offset:N, or a time such as -10m,"
+                            + " must be beginning, end, a topic offset such as offset:42, or a time such as -10m,"
                             + " '2026-03-01 12:30', 12:30:00 or 2026-03-01T12:30:00Z, got '"
                             + text
                             + "'"

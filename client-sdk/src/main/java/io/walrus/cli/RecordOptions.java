@@ -27,12 +27,8 @@ final class RecordOptions {
                             + " Kafka clients see it, and groups created with --by-key deliver each key's entries in order.")
     private @Nullable String recordKey;
 
-    @Option(
-            names = "--key",
-            paramLabel = "KEY",
-            description =
-                    "The older form of --record-key, for a single entry. It stores the key inside the value, as a first line of JSON"
-                            + " that every reader receives.")
+    /** The older form of a key, which the help of {@code walrus} itself describes. */
+    @Option(names = "--key", paramLabel = "KEY", hidden = true)
     private @Nullable String envelopeKey;
 
     @Option(

@@ -25,7 +25,7 @@ final class Repl {
                                         Options: --record-key, --header, --delay and more.
             get TOPIC [-n N] [-f]       Consume the next entries.
             tail TOPIC [-n N] [-f]      Show the last entries without consuming them.
-            fetch TOPIC SEGMENT OFFSET  Show the entry at a segment and offset.
+            fetch TOPIC --offset N      Show the entry at a topic offset.
             topic list                  List the topics.
             topic create TOPIC          Create a topic. See also: topic partitions, trim, delete.
             topic describe TOPIC        Show a topic's segments and leaders as a table.

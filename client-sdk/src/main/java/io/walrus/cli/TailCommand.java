@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "tail",
         description =
-                "Show a topic's last entries, or read from a given place, without moving a cursor.",
+                "Show a topic's last entries, or read from an offset or a time, without moving a cursor.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -60,9 +60,9 @@ final class TailCommand implements Runnable {
 
     @Option(
             names = "--from",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "Where to start: beginning, end (requires --follow), SEGMENT:OFFSET, offset:N, or a time."
+                    "Where to start: beginning, end (requires --follow), offset:N, or a time."
                             + " A time can be relative (-90s, -1h30m), today, Unix time in seconds, or a date"
                             + " such as '2026-03-01 12:30' or 2026-03-01T12:30:00Z. Times without a zone are local.")
     private String from;

@@ -30,8 +30,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
 @CommandLine.Command(
         name = "export",
-        description =
-                "Export a topic's entries to a file, with their keys, headers, places and times.",
+        description = "Export a topic's entries to a file, with their keys, headers and times.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -68,9 +67,8 @@ final class TopicExportCommand implements Runnable {
 
     @Option(
             names = "--from",
-            paramLabel = "PLACE",
-            description =
-                    "Where to start: SEGMENT:OFFSET, offset:N, or a time such as -1h. Default: beginning.")
+            paramLabel = "POSITION",
+            description = "Where to start: offset:N or a time such as -1h. Default: beginning.")
     private String from;
 
     @Option(names = "--gzip", description = "Compress with gzip, regardless of the file name.")

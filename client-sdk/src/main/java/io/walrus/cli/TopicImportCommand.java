@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Each line must be a JSON object with a \"text\" or \"base64\" field. Imported"
-                    + " entries get new places and a new append time, and keep their keys, headers, timestamps and partitions."
+                    + " entries get new offsets and a new append time, and keep their keys, headers, timestamps and partitions."
                     + " If an import is interrupted, run"
                     + " the same command again to resume; no entry is stored twice."
         })

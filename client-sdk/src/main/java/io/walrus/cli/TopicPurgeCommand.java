@@ -24,7 +24,7 @@ final class TopicPurgeCommand implements Runnable {
         trim.run(
                 spec,
                 server,
-                PlaceParser.parse(spec.commandLine(), "PLACE", "end"),
+                PlaceParser.parse(spec.commandLine(), "POSITION", "end"),
                 "all entries of %s"::formatted);
     }
 }

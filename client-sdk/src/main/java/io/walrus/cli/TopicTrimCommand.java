@@ -6,10 +6,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus topic trim TOPIC PLACE}. */
+/** {@code walrus topic trim TOPIC POSITION}. */
 @CommandLine.Command(
         name = "trim",
-        description = "Permanently remove the entries of a topic that precede a place.",
+        description = "Permanently remove the entries of a topic that precede an offset or a time.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -23,16 +23,16 @@ final class TopicTrimCommand implements Runnable {
 
     @Parameters(
             index = "1",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             description =
-                    "The first entry to keep: offset:N, SEGMENT:OFFSET, a time such as -7d, or end to keep none.")
+                    "The first entry to keep: offset:N, a time such as -7d, or end to keep none.")
     private String text;
 
     @Override
     public void run() {
         CommandLine command = spec.commandLine();
 
-        PlaceParser place = PlaceParser.parseUnambiguous(command, "PLACE", text);
+        PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
         trim.run(spec, server, place, name -> "the entries of %s before %s".formatted(name, text));
     }
 }

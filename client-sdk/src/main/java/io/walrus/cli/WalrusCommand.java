@@ -21,6 +21,12 @@ import picocli.CommandLine.Spec;
         description = "Work with Walrus, a distributed log. Omit the command to open a prompt.",
         mixinStandardHelpOptions = true,
         versionProvider = CliVersion.class,
+        footerHeading = "%nOlder forms:%n",
+        footer = {
+            "  SEGMENT:OFFSET       A place within a segment, wherever offset:N is accepted.",
+            "                       For fetch, write 'fetch TOPIC SEGMENT OFFSET'.",
+            "  put --key KEY        Stores the key inside the value, as a first line of JSON."
+        },
         commandListHeading = "%nCommands:%n",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {

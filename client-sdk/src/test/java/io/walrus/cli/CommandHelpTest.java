@@ -31,6 +31,15 @@ class CommandHelpTest {
     }
 
     @Test
+    void olderFormsAreDescribedOnce() {
+        assertThat(commands)
+                .filteredOn(
+                        command -> command.getUsageMessage().matches("(?s).*(SEGMENT|--key[ =]).*"))
+                .extracting(CommandLine::getCommandName)
+                .containsExactly("walrus");
+    }
+
+    @Test
     void everyOutputFormatHasBothLongNamesAndOneOfThemIsDocumented() {
         int found = 0;
         for (CommandLine command : commands) {

@@ -62,7 +62,8 @@ class GroupCommandsTest extends CliAtServer {
 
         assertThat(run.exitCode()).isOne();
         assertThat(run.err())
-                .contains("is at 3:7", "nothing was changed", "walrus group move t g PLACE --yes");
+                .contains(
+                        "is at 3:7", "nothing was changed", "walrus group move t g POSITION --yes");
         assertThat(server.received())
                 .hasOnlyElementsOfTypes(Command.State.class, GroupCommand.State.class);
     }

@@ -15,6 +15,8 @@ import io.walrus.client.RecordEntry;
 import io.walrus.client.RecordPlace;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
+import io.walrus.client.TopicGroup;
+import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.TopicWriter;
 import io.walrus.client.WalrusClient;
@@ -24,6 +26,7 @@ import io.walrus.client.bus.DurableEventBus;
 import io.walrus.client.bus.DurableEventBusOptions;
 import io.walrus.client.bus.DurableMessage;
 import io.walrus.client.bus.EventBusBridgeOptions;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.RecordCommand;
@@ -98,6 +101,53 @@ class ClientRecordsTest {
         await(Future.all(sent));
 
         assertThat(readAll(new TopicReaderOptions())).extracting(Entry::record).isEqualTo(records);
+    }
+
+    @Test
+    void cursorsMoveByTopicOffset() {
+        BlockingClient blocking = client.blocking();
+        fillTwoSegments();
+        // This place has offset 2, and so has the start of the second segment.
+        blocking.commit(topic, "audit", new Place(1, 2));
+
+        blocking.seek(topic, "audit", 2, 1);
+        assertThat(blocking.cursorOffset(topic, "audit")).isOne();
+        blocking.seek(topic, "audit", 2, 1);
+        blocking.commit(topic, "audit", 3);
+
+        assertThat(blocking.cursor(topic, "audit")).isEqualTo(new Place(2, 1));
+        assertThatThrownBy(() -> blocking.seek(topic, "audit", 1, 0))
+                .hasMessageContainingAll("CURSOR_MOVED", "it is at 3");
+        assertThatThrownBy(() -> blocking.commit(topic, "audit", 2))
+                .hasMessageContaining("CURSOR_BACK");
+        assertThatThrownBy(() -> blocking.commit(topic, "audit", 5))
+                .hasMessageContaining("BAD_REQUEST");
+    }
+
+    @Test
+    void groupsStartAndMoveByTopicOffset() {
+        fillTwoSegments();
+        TopicGroup group = client.group(topic, "late");
+        var fromOne = new TopicGroupOptions().setStartOffset(1);
+
+        await(group.create(fromOne));
+        assertThat(await(group.take(new TakeOptions())).get(0).topicOffset()).isOne();
+        await(group.moveTo(3));
+        await(client.trim(topic, 2));
+        await(group.create(fromOne));
+
+        assertThat(await(group.take(new TakeOptions())))
+                .extracting(TakenEntry::topicOffset)
+                .containsExactly(3L);
+        assertThatThrownBy(() -> await(client.group(topic, "new").create(fromOne)))
+                .hasMessageContaining("GONE");
+    }
+
+    private void fillTwoSegments() {
+        await(client.register(topic));
+        await(client.appendRecords(topic, List.of(ORDER, ORDER)));
+        await(client.send(new Command.Roll(topic)));
+        await(client.appendRecords(topic, List.of(ORDER, ORDER)));
     }
 
     @Test
