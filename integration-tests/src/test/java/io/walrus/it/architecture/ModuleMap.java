@@ -52,7 +52,7 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing
+            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator
             node.console            : node.access node.task node.observe protocol metadata
             node.options            : metadata text wal
             node.access             : protocol text
@@ -66,16 +66,17 @@ final class ModuleMap {
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
             node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol node.upgrade
-            node.group              : node.task node.cursor node.append node.segment node.storage metadata metadata.lease client protocol
+            node.coordinator        : metadata metadata.lease node.append node.segment node.storage node.task protocol
+            node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership
-            node.commit             : metadata metadata.lease node.append node.group node.segment node.storage node.task protocol node.cursor node.upgrade
+            node.commit             : metadata node.segment protocol node.upgrade node.coordinator
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
             node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade
             node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol
             node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
-            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi
+            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi node.coordinator
             node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal

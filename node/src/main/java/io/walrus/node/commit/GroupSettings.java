@@ -65,17 +65,18 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
     public static CompletionStage<Reply> answer(
-            RecordCommand.KafkaConfigs request, OffsetsLog log, MetadataService metadata) {
+            RecordCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
         JsonObject json = parse(request.entries().get(0));
         String group = json.getString("group");
-        OffsetsState state = log.state();
+        OffsetsState state = stored.state();
         if (group == null) {
-            return log.confirmed()
+            return stored.confirmed()
                     .thenApply(done -> reply(JsonObject.of("groups", state.groupsWithConfigs())));
         }
         JsonObject values = json.getJsonObject("changes", new JsonObject());
-        return log.confirmed()
-                .thenCompose(before -> store(group, changesIn(values, group, state), log, metadata))
+        return stored.confirmed()
+                .thenCompose(
+                        before -> store(group, changesIn(values, group, state), stored, metadata))
                 .thenApply(
                         done ->
                                 reply(
@@ -107,12 +108,15 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
 
     /** A coordinator of 0.2.0 would drop the configs, so the level keeps such nodes out. */
     private static CompletionStage<Void> store(
-            String group, List<StateRecord> changes, OffsetsLog log, MetadataService metadata) {
+            String group,
+            List<StateRecord> changes,
+            StoredOffsets stored,
+            MetadataService metadata) {
         if (changes.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        if (log.state().configsOf(group).isEmpty()
-                && log.state().groupsWithConfigs().size() >= GROUPS_MAX) {
+        if (stored.state().configsOf(group).isEmpty()
+                && stored.state().groupsWithConfigs().size() >= GROUPS_MAX) {
             throw new RefusedException(
                     ErrorCode.AT_LIMIT,
                     "at most %d groups in one partition of the offsets topic can have configs; delete the configs of unused groups"
@@ -126,7 +130,7 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
                                         Refusals.ofNewFeature(
                                                 outcome, "it is safe to repeat the request"));
                             }
-                            return log.write(changes);
+                            return stored.write(changes);
                         });
     }
 

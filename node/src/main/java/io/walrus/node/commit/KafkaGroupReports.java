@@ -22,18 +22,18 @@ public final class KafkaGroupReports {
     private final Supplier<ClusterMetadata> view;
 
     /** Concurrent callers share a report, which bounds the work on the coordinator's thread. */
-    private final Map<OffsetsLog, CompletableFuture<List<KafkaGroup>>> running =
+    private final Map<StoredOffsets, CompletableFuture<List<KafkaGroup>>> running =
             new ConcurrentHashMap<>();
 
-    private volatile Function<OffsetsLog, CompletionStage<List<KafkaGroup>>> listener =
-            log -> CompletableFuture.completedStage(List.of());
+    private volatile Function<StoredOffsets, CompletionStage<List<KafkaGroup>>> listener =
+            stored -> CompletableFuture.completedStage(List.of());
 
     KafkaGroupReports(Supplier<ClusterMetadata> view) {
         this.view = view;
     }
 
     /** Sets the source of the members and states. A node without a Kafka port has none. */
-    public void describeWith(Function<OffsetsLog, CompletionStage<List<KafkaGroup>>> source) {
+    public void describeWith(Function<StoredOffsets, CompletionStage<List<KafkaGroup>>> source) {
         listener = source;
     }
 
@@ -42,24 +42,24 @@ public final class KafkaGroupReports {
      * listener cannot answer, for example while the disk is full, the groups have only their
      * topics.
      */
-    public CompletionStage<List<KafkaGroup>> of(OffsetsLog log) {
+    public CompletionStage<List<KafkaGroup>> of(StoredOffsets stored) {
         // An empty partition must not make the node load Kafka's coordinator.
-        if (log.state().isEmpty()) {
+        if (stored.state().isEmpty()) {
             return CompletableFuture.completedStage(List.of());
         }
         var described = new CompletableFuture<List<KafkaGroup>>();
-        CompletableFuture<List<KafkaGroup>> earlier = running.putIfAbsent(log, described);
+        CompletableFuture<List<KafkaGroup>> earlier = running.putIfAbsent(stored, described);
         if (earlier == null) {
-            CompletableFuture.completedStage(log)
+            CompletableFuture.completedStage(stored)
                     .thenCompose(listener)
                     .whenComplete(
                             (groups, failure) -> {
-                                running.remove(log);
+                                running.remove(stored);
                                 described.complete(failure == null ? groups : List.of());
                             });
         }
         return (earlier == null ? described : earlier)
-                .thenApply(groups -> withCommits(groups, log.state()));
+                .thenApply(groups -> withCommits(groups, stored.state()));
     }
 
     private List<KafkaGroup> withCommits(List<KafkaGroup> described, OffsetsState state) {

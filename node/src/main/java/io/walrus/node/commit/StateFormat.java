@@ -3,11 +3,13 @@ package io.walrus.node.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.coordinator.StateMachine;
 import io.walrus.protocol.Partition;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,7 +106,7 @@ final class StateFormat {
     }
 
     /** Rebuilds the state from the entries of one segment, ignoring an unfinished last change. */
-    static final class Replay {
+    static final class Replay implements StateMachine.Replay<OffsetsState> {
 
         private Buffer unfinished = Buffer.buffer();
         private @Nullable OffsetsState state;
@@ -112,7 +114,8 @@ final class StateFormat {
         /**
          * @throws IllegalArgumentException if the entry is not in this format
          */
-        void add(Buffer entry) {
+        @Override
+        public void add(Buffer entry) {
             if (entry.length() < HEADER_BYTES || entry.getByte(0) != VERSION) {
                 throw new IllegalArgumentException(
                         "expected an entry of format version %d, got %s"
@@ -132,9 +135,9 @@ final class StateFormat {
             }
         }
 
-        /** Returns null if the segment's snapshot is incomplete. */
-        @Nullable OffsetsState state() {
-            return state;
+        @Override
+        public Optional<OffsetsState> state() {
+            return Optional.ofNullable(state);
         }
     }
 

@@ -15,16 +15,11 @@ import java.util.concurrent.CompletionStage;
  * Reads one incarnation of a topic for a group. Once that topic is deleted, a read fails with
  * {@code NO_LEADER}, so that the request is routed again and finds out what has the name now.
  */
-public final class CheckedEntries implements EntrySource {
+final class CheckedEntries implements EntrySource {
 
     private final EntrySource source;
     private final MetadataService metadata;
     private final StoredTopic topic;
-
-    /** Reads plain payloads. */
-    public CheckedEntries(Groups.Node node, MetadataService metadata, StoredTopic topic) {
-        this(node.entries(topic), metadata, topic);
-    }
 
     CheckedEntries(EntrySource source, MetadataService metadata, StoredTopic topic) {
         this.source = source;

@@ -3,6 +3,9 @@ package io.walrus.node.group;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.coordinator.Coordinator;
+import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -13,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -26,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * segment is open, whose leader has a coordinator of its own, and with {@code NO_GROUP} if the
  * group was not created.
  */
-final class GroupCoordinator {
+final class GroupCoordinator implements Coordinator {
 
     private static final long NEVER = Long.MIN_VALUE;
+    private static final long CLOCK_CHECK_MILLIS = 1_000;
 
     private final GroupOfTopic group;
     private final StoredState store;
@@ -38,7 +43,8 @@ final class GroupCoordinator {
     private final DeadLetterWriter letters;
     private final TakeQueue takes;
     private final Redrive redrive;
-    private volatile Runnable whenMoved = () -> {};
+    private final WorkSignal work;
+    private volatile boolean hasLeftWallClock;
     private volatile long lastTakeMillis = NEVER;
     private volatile long lastAckMillis = NEVER;
 
@@ -49,7 +55,9 @@ final class GroupCoordinator {
             EntrySource entries,
             DeadLetters deadLetters,
             GroupMemory memory,
+            WorkSignal work,
             GroupClock clock) {
+        this.work = work;
         this.group = group;
         this.store = store;
         this.view = view;
@@ -72,11 +80,6 @@ final class GroupCoordinator {
 
     GroupOfTopic group() {
         return group;
-    }
-
-    /** Sets the listener that wakes waiting workers after a move. */
-    void whenMoved(Runnable listener) {
-        whenMoved = listener;
     }
 
     StoredState store() {
@@ -105,7 +108,7 @@ final class GroupCoordinator {
         }
         if (command instanceof GroupCommand.Move move) {
             return takes.move(Math.max(beginning(), PackedPlace.of(move.segment(), move.offset())))
-                    .thenRun(() -> whenMoved.run())
+                    .thenRun(work::signal)
                     .thenApply(stored -> Reply.ok());
         }
         return redrive.run()
@@ -286,11 +289,60 @@ final class GroupCoordinator {
     }
 
     /**
-     * Does the work that no request triggers.
-     *
-     * @return the time at which there may be more, unless the state changes before
+     * Completes when a TAKE may find an entry, when the term ends, or after about that time. It may
+     * complete although nothing can be delivered.
      */
-    long tick() {
+    CompletionStage<Void> awaitWork(int millisMax) {
+        CompletionStage<Void> signalled = work.next();
+        // The state is read after that, so that no change falls between the two.
+        Optional<TopicMetadata> topic = group.topic().knownIn(view.get());
+        if (topic.isEmpty() || !store.isCreated() || needsWorkers()) {
+            work.signal();
+        } else {
+            work.signalAtEntry(
+                    TopicEntries.skipSealedEnds(
+                            topic.get(), PackedPlace.position(store.with(GroupState::next))),
+                    millisMax);
+        }
+        return signalled;
+    }
+
+    /** Returns whether waiting workers should ask again, here or at the next coordinator. */
+    private boolean needsWorkers() {
+        return store.log().isBroken() || firstDueMillis() <= clock.millis();
+    }
+
+    @Override
+    public List<Buffer> snapshot() {
+        return store.snapshot();
+    }
+
+    @Override
+    public long stateBytes() {
+        return store.bytes();
+    }
+
+    @Override
+    public boolean wantsRollover() {
+        return hasLeftWallClock;
+    }
+
+    @Override
+    public long tick() {
+        long nextMillis = expire();
+        if (needsWorkers()) {
+            work.signal();
+        }
+        hasLeftWallClock = clock.hasLeftWallClock();
+        // Claimed and blocked entries have due times that never come.
+        long delayMillis = nextMillis < Long.MAX_VALUE / 2 ? nextMillis - clock.millis() : IDLE;
+        return clock.differsFromWallClock()
+                ? Math.min(delayMillis, CLOCK_CHECK_MILLIS)
+                : delayMillis;
+    }
+
+    /** Handles the deadlines that have passed, and returns the time of the next one. */
+    private long expire() {
         if (!store.isCreated() || store.log().isBroken()) {
             return Long.MAX_VALUE;
         }
@@ -305,13 +357,9 @@ final class GroupCoordinator {
     }
 
     /** The earliest time at which a pending entry can be delivered. */
-    long firstDueMillis() {
+    private long firstDueMillis() {
         return store.isCreated()
                 ? store.with(state -> state.pending().firstDueMillis())
                 : Long.MAX_VALUE;
-    }
-
-    GroupClock clock() {
-        return clock;
     }
 }

@@ -1,9 +1,10 @@
 package io.walrus.node.group;
 
+import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.task.ConcurrencyLimit;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;
@@ -21,36 +22,36 @@ public final class GroupMemory {
     /** Read-ahead that no worker has asked for in this time is released. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final long TICK_MILLIS = 100;
+
     /** The number of groups that may do the same kind of background work at a time. */
     static final int JOBS_MAX = 4;
-
-    /** A state of this size may always grow, so that one large group does not stop the others. */
-    private static final long SMALL_STATE_BYTES = 256 << 10;
 
     /** Entries that are charged to the budget, and when a worker last asked for them. */
     private record Cached(List<PlacedEntry> entries, Reservation memory, AtomicLong usedNanos) {}
 
     private final MemoryBudget readAhead;
-    private final long stateBytesMax;
+    private final StateMemory states;
     private final LongSupplier clockNanos;
     private final Map<ReadAhead, Cached> cache = new ConcurrentHashMap<>();
-    private final FailureLog fullStates = new FailureLog(() -> "tracking more entries in groups");
-    private final AtomicLong stateBytes = new AtomicLong();
-    private final Ticker ticker = new Ticker(this::releaseIdle);
 
-    // Separate limits, so that a dead-letter topic that is down does not delay a failover.
-    private final ConcurrencyLimit stateReads = new ConcurrencyLimit(JOBS_MAX);
+    /** Runs while any read-ahead is kept. */
+    private final Ticker ticker;
+
+    // Separate limits, so that a dead-letter topic that is down does not delay a redrive.
+
     private final ConcurrencyLimit redriveReads = new ConcurrencyLimit(JOBS_MAX);
     private final ConcurrencyLimit letterBatches = new ConcurrencyLimit(JOBS_MAX);
 
     /**
      * @param readAhead pays for entries that are read before a worker asks for them
-     * @param stateBytesMax limits the memory that tracks unfinished entries
+     * @param states limits the memory that tracks unfinished entries
      */
-    public GroupMemory(MemoryBudget readAhead, long stateBytesMax, LongSupplier clockNanos) {
+    public GroupMemory(MemoryBudget readAhead, StateMemory states, Scheduler scheduler) {
         this.readAhead = readAhead;
-        this.stateBytesMax = stateBytesMax;
-        this.clockNanos = clockNanos;
+        this.states = states;
+        this.clockNanos = scheduler::nanoTime;
+        this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::releaseIdle);
     }
 
     MemoryBudget readAhead() {
@@ -86,11 +87,6 @@ public final class GroupMemory {
         }
     }
 
-    /** Runs while any read-ahead is kept. */
-    Ticker ticker() {
-        return ticker;
-    }
-
     /** Releases the read-ahead of idle groups, which includes those that have ended. */
     private boolean releaseIdle() {
         long now = clockNanos.getAsLong();
@@ -103,25 +99,9 @@ public final class GroupMemory {
         return !cache.isEmpty();
     }
 
-    /** Records that the state of a group has grown or shrunk by this many bytes. */
-    void addStateBytes(long bytes) {
-        if (stateBytes.addAndGet(bytes) < stateBytesMax) {
-            fullStates.succeeded();
-        } else {
-            fullStates.failed(
-                    ("unfinished entries have reached their limit of %d MiB, so large groups deliver no new"
-                                    + " entries; let the workers acknowledge some, or give the node a larger heap")
-                            .formatted(stateBytesMax >> 20));
-        }
-    }
-
     /** Whether a group whose state has this size may track further entries. */
     boolean mayGrow(long bytes) {
-        return bytes < SMALL_STATE_BYTES || Math.max(bytes, stateBytes.get()) < stateBytesMax;
-    }
-
-    ConcurrencyLimit stateReads() {
-        return stateReads;
+        return states.mayGrow(bytes);
     }
 
     ConcurrencyLimit redriveReads() {

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.coordinator.StateMachine;
 import java.util.Optional;
 
 /**
@@ -9,13 +10,14 @@ import java.util.Optional;
  * <p>A segment whose snapshot is not complete has nothing else: its coordinator was gone before it
  * answered anybody.
  */
-final class GroupReplay {
+final class GroupReplay implements StateMachine.Replay<GroupState> {
 
     private GroupState state;
     private long missing;
     private long missingRecords;
 
-    void add(Buffer record) {
+    @Override
+    public void add(Buffer record) {
         var in = new VarBytes.Reader(record);
         if (missing == 0 && missingRecords > 0) {
             missingRecords--;
@@ -66,8 +68,8 @@ final class GroupReplay {
         missing -= count;
     }
 
-    /** The state; empty if the snapshot is not complete. */
-    Optional<GroupState> state() {
+    @Override
+    public Optional<GroupState> state() {
         return missing == 0 && missingRecords == 0 ? Optional.ofNullable(state) : Optional.empty();
     }
 }

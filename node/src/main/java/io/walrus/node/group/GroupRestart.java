@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.coordinator.StateLoader;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -48,7 +49,7 @@ final class GroupRestart {
 
     private static boolean isIntact(ClusterMetadata view, TopicMetadata own) {
         return own.segments().stream()
-                .noneMatch(segment -> segment.isMissing(view) || GroupLoader.lacksRecords(segment));
+                .noneMatch(segment -> segment.isMissing(view) || StateLoader.lacksRecords(segment));
     }
 
     private static Optional<JsonObject> reportIn(Reply reply, GroupOfTopic group) {

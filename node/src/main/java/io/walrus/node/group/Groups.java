@@ -1,31 +1,26 @@
 package io.walrus.node.group;
 
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
-import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.append.AppendListener;
-import io.walrus.node.append.AppendResult;
+import io.walrus.node.coordinator.CoordinatorNode;
+import io.walrus.node.coordinator.CoordinatorRuntime;
+import io.walrus.node.coordinator.StateLog;
+import io.walrus.node.coordinator.StateMachine;
+import io.walrus.node.coordinator.Terms;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.AppendRequest;
-import io.walrus.node.storage.Payloads;
-import io.walrus.node.storage.ProducerSequence;
-import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
-import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -38,38 +33,27 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups whose coordinator this node is: those whose own topic has its open segment here.
- *
- * <p>A coordinator lasts as long as that segment is open. The next one, here or on another node,
- * reads the state back. Any thread; nothing blocks.
+ * The groups whose coordinator this node is: those whose own topic has its open segment here. Any
+ * thread may call; nothing blocks.
  */
 public final class Groups {
 
     /** What groups use of their node. */
-    public interface Node {
-        void append(String topic, AppendRequest request, AppendListener listener);
+    public interface Node extends CoordinatorNode {
 
         void register(String topic, Consumer<Reply> answer);
 
         /** Sends a request to whichever node can answer it. The stage never fails. */
         CompletionStage<Reply> ask(Command.OnTopic request);
-
-        CompletionStage<Void> rollOver(SegmentId segment);
-
-        /** Whether this node holds the lease of an open segment at this moment. */
-        boolean leads(StoredSegment own);
-
-        /** Reads plain payloads. */
-        EntrySource entries(StoredTopic topic);
 
         /** Reads encoded stored records. */
         EntrySource records(StoredTopic topic);
@@ -87,46 +71,46 @@ public final class Groups {
     /** Limits the inherited states that one round of the monitor creates for each group. */
     private static final int INHERITED_MAX = 16;
 
-    private final LeaseHolder self;
+    /** Workers wait while a log is broken, so a term ends as soon as it has to. */
+    private static final Terms.Limits LIMITS = new Terms.Limits(16 << 20, 0, 0);
+
+    private final CoordinatorRuntime runtime;
     private final MetadataService metadata;
     private final Node node;
     private final Scheduler scheduler;
     private final LongSupplier clockMillis;
     private final GroupMemory memory;
 
-    /** By the name of the group's own topic. */
-    private final Map<String, GroupTerm> terms = new ConcurrentHashMap<>();
-
-    /** The keys of {@link #terms}, by the name of the topic that each group reads. */
-    private final Map<String, Set<String>> groupsByTopic = new ConcurrentHashMap<>();
+    private final Terms<GroupCoordinator> terms;
 
     /** The own topics that the next round of the monitor checks. */
     private final Set<String> changed = new ConcurrentSkipListSet<>();
 
-    private final FailedLoads failedLoads;
+    /** The view of the previous change, which still has the ids of deleted topics. */
+    private volatile ClusterMetadata previous = ClusterMetadata.EMPTY;
 
     /** The wall clock minus the monotonic clock, when the groups last compared theirs with it. */
     private volatile long wallOffsetMillis;
 
     /**
+     * @param readAhead pays for entries that are read before a worker asks for them
      * @param clockMillis a wall clock, which may step in either direction
      */
     public Groups(
-            LeaseHolder self,
+            CoordinatorRuntime runtime,
             MetadataService metadata,
             Node node,
-            GroupMemory memory,
+            MemoryBudget readAhead,
             Scheduler scheduler,
             LongSupplier clockMillis) {
-        this.self = self;
-        this.failedLoads = new FailedLoads(self);
+        this.runtime = runtime;
+        this.terms = runtime.newTerms(LIMITS);
         this.metadata = metadata;
         this.node = node;
-        this.memory = memory;
+        this.memory = new GroupMemory(readAhead, runtime.memory(), scheduler);
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
         this.wallOffsetMillis = wallOffsetMillis();
-        memory.ticker().start(scheduler, GroupTerm.TICK_MILLIS);
     }
 
     /**
@@ -136,251 +120,65 @@ public final class Groups {
      * @param topic the one whose entries are shared
      */
     private CompletionStage<GroupCoordinator> coordinator(TopicMetadata own, StoredTopic topic) {
-        SegmentMetadata last = own.lastSegment();
-        if (last.state() != SegmentState.OPEN || !self.opened(last)) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.NO_LEADER,
-                            "this node is not the group's coordinator; try again"));
-        }
-        StoredSegment segment = StoredSegment.of(own, last.number());
-        GroupTerm known = terms.get(own.name());
-        if (known != null && known.segment().equals(segment)) {
-            return known.coordinator();
-        }
-        if (known != null && isLater(known.segment(), segment)) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.NO_LEADER, "the group has a new coordinator; try again"));
-        }
-        var mine = new GroupTerm(segment, topic, metadata, node, memory, scheduler);
-        if (known == null
-                ? terms.putIfAbsent(own.name(), mine) != null
-                : !terms.replace(own.name(), known, mine)) {
-            return coordinator(own, topic);
-        }
-        if (known != null) {
-            known.end();
-        }
-        index(mine);
-        load(own, topic)
-                .whenComplete(
-                        (loaded, failure) -> {
-                            if (failure == null) {
-                                mine.begin(loaded);
-                            } else {
-                                forget(mine);
-                                mine.coordinator().completeExceptionally(failure);
-                            }
-                            changed.add(own.name());
-                        });
-        return mine.coordinator();
-    }
-
-    private static boolean isLater(StoredSegment one, StoredSegment other) {
-        return one.topic().id() == other.topic().id()
-                ? one.number() > other.number()
-                : one.topic().id() > other.topic().id();
-    }
-
-    private void forget(GroupTerm term) {
-        terms.remove(term.segment().topic().name(), term);
-        index(term);
-        term.end();
-    }
-
-    /** Brings {@link #groupsByTopic} in line with {@link #terms} for the group of that term. */
-    private void index(GroupTerm term) {
-        String own = term.segment().topic().name();
-        groupsByTopic.compute(
-                term.topic().name(),
-                (topic, known) -> {
-                    Set<String> groups = known == null ? new ConcurrentSkipListSet<>() : known;
-                    if (terms.containsKey(own)) {
-                        groups.add(own);
-                    } else {
-                        groups.remove(own);
-                    }
-                    return groups.isEmpty() ? null : groups;
-                });
-    }
-
-    private void wake(String own) {
-        GroupTerm term = terms.get(own);
-        if (term != null) {
-            term.wake();
-        }
-    }
-
-    private CompletionStage<GroupCoordinator> load(TopicMetadata own, StoredTopic topic) {
-        var group =
-                new GroupOfTopic(topic, GroupTopic.of(own.name()).orElseThrow().group(), own.id());
-        var records = new CheckedEntries(node, metadata, StoredTopic.of(own));
-        var loader =
-                new GroupLoader(
-                        metadata.view(),
-                        group,
-                        own,
-                        (from, count, bytes) ->
-                                memory.stateReads().run(() -> records.read(from, count, bytes)));
-        return loader.load()
-                .whenComplete(
-                        (state, failure) -> failedLoads.record(own, group.toString(), failure))
-                .thenCompose(
-                        state -> {
-                            if (state.isPresent()) {
-                                return resume(own, group, state.get(), loader.source());
-                            }
-                            var clock = new GroupClock(scheduler, clockMillis);
-                            return loader.hasPassedLoss()
-                                    ? GroupRestart.stateOf(metadata.view(), group, node)
-                                            .thenApply(fresh -> start(own, group, fresh, clock))
-                                    : CompletableFuture.completedStage(
-                                            start(own, group, null, clock));
-                        });
-    }
-
-    private CompletionStage<GroupCoordinator> resume(
-            TopicMetadata own, GroupOfTopic group, GroupState state, int source) {
-        return timeOf(state, own, source)
-                .thenApply(
-                        time -> {
-                            var clock = new GroupClock(scheduler, clockMillis);
-                            state.changeClock(time, clock.millis());
-                            GroupCoordinator coordinator = start(own, group, state, clock);
-                            removeBefore(own, source);
-                            return coordinator;
-                        });
-    }
-
-    /**
-     * The time at which the deadlines of a loaded state resume. They pause while a group has no
-     * coordinator, because a long pause cannot be distinguished from a clock that is ahead.
-     *
-     * <p>An earlier release writes no time marks, and may have been idle for long. Its deadlines
-     * are compared with the wall clock, unless that is behind the time of its last record.
-     */
-    private CompletionStage<Long> timeOf(GroupState state, TopicMetadata own, int source) {
-        if (state.markedMillis().isPresent()) {
-            return CompletableFuture.completedStage(state.markedMillis().getAsLong());
-        }
-        long count = own.segment(source).orElseThrow().count().orElseThrow();
-        return node.timeOf(new SegmentId(own.name(), source), count - 1)
-                .exceptionally(unknown -> Long.MIN_VALUE)
-                .thenApply(appended -> Math.max(appended, clockMillis.getAsLong()));
-    }
-
-    private GroupCoordinator start(
-            TopicMetadata own, GroupOfTopic group, @Nullable GroupState state, GroupClock clock) {
-        var segment = StoredSegment.of(own, own.lastSegment().number());
-        var log = new GroupLog(records -> append(segment, records), () -> wake(own.name()));
-        var store =
-                new StoredState(
-                        log,
-                        state,
-                        clock::millis,
-                        () -> node.leads(segment) && group.topic().isIn(metadata.view()));
-        log.flush();
-        return new GroupCoordinator(
-                group,
-                store,
-                metadata::view,
-                new CheckedEntries(node.records(group.topic()), metadata, group.topic()),
-                new NodeDeadLetters(node, metadata, group.topic().name()),
-                memory,
-                clock);
-    }
-
-    /** The groups that this node coordinates but cannot load. */
-    public List<TopicFailure> failedLoads() {
-        return failedLoads.lasting(metadata.view());
-    }
-
-    /**
-     * Keeps the sealed segment that has the state. The open one starts with the state too, but
-     * unless each append is synced, a power cut may take it.
-     */
-    private void removeBefore(TopicMetadata own, int source) {
-        if (own.firstSegment().number() < source) {
-            metadata.propose(
-                    new MetadataCommand.RemoveSegments(
-                            own.name(), own.id(), source, metadata.view().retentionOf(own)));
-        }
-    }
-
-    private CompletionStage<AppendResult> append(StoredSegment segment, List<Buffer> records) {
-        var request =
-                new AppendRequest(
-                        records.stream().map(Payloads::copyOf).toList(),
-                        true,
-                        true,
-                        segment.number(),
-                        ProducerSequence.NONE,
-                        segment.topic().id());
-        return append(node, segment.topic().name(), request);
-    }
-
-    /** Completes with the first failure, or with the last result if there is none. */
-    public static CompletionStage<AppendResult> append(
-            Node node, String topic, AppendRequest request) {
-        var done = new CompletableFuture<AppendResult>();
-        var left = new int[] {request.count()};
-        node.append(
-                topic,
-                request,
-                (count, result) -> {
-                    left[0] -= count;
-                    if (left[0] == 0 || result instanceof AppendResult.Failed) {
-                        done.complete(result);
-                    }
-                });
-        return done;
+        String name = GroupTopic.of(own.name()).orElseThrow().group();
+        return terms.coordinator(own, new Machine(new GroupOfTopic(topic, name, own.id())));
     }
 
     /** Wakes the groups whose topics have changed, and notes them for the monitor. */
     public void onChange(ViewChange change) {
+        ClusterMetadata before = previous;
+        previous = change.view();
         if (change.topics().isEmpty()) {
-            terms.keySet().forEach(this::onChange);
-            GroupTopic.allIn(change.view()).forEach(this::onChange);
+            GroupTopic.allIn(change.view()).forEach(changed::add);
             return;
         }
         for (String name : change.topics().get()) {
             if (TopicKind.of(name) == TopicKind.GROUP_STATE) {
-                onChange(name);
+                changed.add(name);
             } else {
-                groupsByTopic.getOrDefault(name, Set.of()).forEach(this::onChange);
+                Stream.concat(before.topic(name).stream(), change.view().topic(name).stream())
+                        .map(TopicMetadata::id)
+                        .distinct()
+                        .forEach(id -> wakeGroupsOf(id, change.view()));
             }
         }
     }
 
-    private void onChange(String own) {
-        changed.add(own);
-        wake(own);
+    private void wakeGroupsOf(long topicId, ClusterMetadata view) {
+        GroupTopic.namesIn(view, topicId)
+                .map(group -> new GroupTopic(topicId, group).name())
+                .forEach(
+                        own -> {
+                            changed.add(own);
+                            terms.wake(own);
+                        });
     }
 
     /**
      * Checks the groups that have changed since the last call. It loads those that no request has
-     * loaded yet, forgets those that have moved, and removes the groups of deleted topics.
+     * loaded yet, and removes the groups of deleted topics.
      */
     public void monitor() {
         wakeIfClockHasStepped();
-        List<String> names = PendingSets.takeAll(changed);
-        failedLoads.forgetMoved(metadata.view());
         var unloaded = new ArrayList<TopicMetadata>();
-        for (String name : names) {
-            GroupTerm term = terms.get(name);
-            // Read after the term, so that a term is never judged by a view that is older than it.
-            Optional<TopicMetadata> own =
-                    metadata.view()
-                            .topic(name)
-                            .filter(topic -> isLedHere(Optional.of(topic), StoredTopic.of(topic)));
-            if (term != null && own.isPresent()) {
-                watch(own.get(), term.topic().knownIn(metadata.view()));
-            } else if (term != null) {
-                forget(term);
-            } else {
-                own.ifPresent(unloaded::add);
-            }
+        for (String name : PendingSets.takeAll(changed)) {
+            metadata.view()
+                    .topic(name)
+                    .filter(runtime::isLedHere)
+                    .ifPresent(
+                            own ->
+                                    terms.loaded(name)
+                                            .map(GroupCoordinator::group)
+                                            .filter(group -> group.id() == own.id())
+                                            .ifPresentOrElse(
+                                                    group ->
+                                                            watch(
+                                                                    own,
+                                                                    group.topic()
+                                                                            .knownIn(
+                                                                                    metadata
+                                                                                            .view())),
+                                                    () -> unloaded.add(own)));
         }
         if (!unloaded.isEmpty()) {
             Map<Long, TopicMetadata> byId = new HashMap<>();
@@ -398,17 +196,12 @@ public final class Groups {
         long offset = wallOffsetMillis();
         if (Math.abs(offset - wallOffsetMillis) > ClusterClock.TOLERANCE_MILLIS) {
             wallOffsetMillis = offset;
-            terms.values().forEach(GroupTerm::wake);
+            terms.wakeAll();
         }
     }
 
     private long wallOffsetMillis() {
         return clockMillis.getAsLong() - TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime());
-    }
-
-    /** Ends the background work of all groups. */
-    public void stop() {
-        terms.values().forEach(GroupTerm::end);
     }
 
     /**
@@ -418,15 +211,9 @@ public final class Groups {
      * @param own the name of the group's own topic
      */
     public CompletionStage<Void> awaitWork(String own, int millisMax) {
-        GroupTerm term = terms.get(own);
-        return term == null ? CompletableFuture.completedStage(null) : term.awaitWork(millisMax);
-    }
-
-    private boolean isLedHere(Optional<TopicMetadata> now, StoredTopic own) {
-        return now.filter(topic -> topic.id() == own.id())
-                .map(TopicMetadata::lastSegment)
-                .filter(last -> last.state() == SegmentState.OPEN && self.opened(last))
-                .isPresent();
+        return terms.loaded(own)
+                .map(group -> group.awaitWork(millisMax))
+                .orElseGet(() -> CompletableFuture.completedStage(null));
     }
 
     private void watch(TopicMetadata own, Optional<TopicMetadata> topic) {
@@ -545,8 +332,7 @@ public final class Groups {
      */
     public CompletionStage<List<GroupReport>> reports() {
         List<CompletableFuture<Optional<GroupReport>>> asked =
-                terms.values().stream()
-                        .flatMap(term -> term.loaded().stream())
+                terms.loaded()
                         .filter(group -> group.store().isCreated())
                         .limit(REPORTS_MAX)
                         .map(this::reportIfKnown)
@@ -570,5 +356,96 @@ public final class Groups {
 
     private CompletionStage<GroupReport> report(GroupCoordinator group) {
         return new GroupReporter(metadata.view(), node, clockMillis).report(group);
+    }
+
+    /** Loads one group. */
+    private final class Machine implements StateMachine<GroupState, GroupCoordinator> {
+
+        private final GroupOfTopic group;
+
+        Machine(GroupOfTopic group) {
+            this.group = group;
+        }
+
+        @Override
+        public String owner() {
+            return group.toString();
+        }
+
+        @Override
+        public String resetAdvice() {
+            String names = group.topic().name() + " " + group.name();
+            return ("The topic's entries are not affected. To choose the group's position and settings yourself, run"
+                            + " 'walrus group delete %s --yes', then 'walrus group create %s'"
+                            + " with --from set to where the workers should resume")
+                    .formatted(names, names);
+        }
+
+        @Override
+        public Replay<GroupState> newReplay() {
+            return new GroupReplay();
+        }
+
+        @Override
+        public CompletionStage<GroupCoordinator> start(Loaded<GroupState> loaded, StateLog log) {
+            if (loaded.state().isPresent()) {
+                GroupState state = loaded.state().get();
+                return timeOf(state, loaded.topic(), loaded.source())
+                        .thenApply(
+                                time -> {
+                                    var clock = new GroupClock(scheduler, clockMillis);
+                                    state.changeClock(time, clock.millis());
+                                    return start(state, log, clock);
+                                });
+            }
+            var clock = new GroupClock(scheduler, clockMillis);
+            return loaded.hasPassedLoss()
+                    ? GroupRestart.stateOf(metadata.view(), group, node)
+                            .thenApply(fresh -> start(fresh, log, clock))
+                    : CompletableFuture.completedStage(start(null, log, clock));
+        }
+
+        private GroupCoordinator start(@Nullable GroupState state, StateLog log, GroupClock clock) {
+            StoredTopic topic = group.topic();
+            String own = new GroupTopic(topic.id(), group.name()).name();
+            var work = new WorkSignal(node, topic);
+            var store =
+                    new StoredState(log, state, clock::millis, () -> topic.isIn(metadata.view()));
+            store.whenDueEarlier(
+                    dueMillis -> {
+                        terms.wake(own);
+                        if (work.isAwaited() && dueMillis <= clock.millis()) {
+                            work.signal();
+                        }
+                    });
+            log.ended().thenRun(work::signal);
+            return new GroupCoordinator(
+                    group,
+                    store,
+                    metadata::view,
+                    new CheckedEntries(node.records(topic), metadata, topic),
+                    new NodeDeadLetters(node, metadata, topic.name()),
+                    memory,
+                    work,
+                    clock);
+        }
+
+        /**
+         * The time at which the deadlines of a loaded state resume. They pause while a group has no
+         * coordinator, because a long pause cannot be distinguished from a clock that is ahead.
+         *
+         * <p>An earlier release writes no time marks, and may have been idle for long. Its
+         * deadlines are compared with the wall clock, unless that is behind the time of its last
+         * record.
+         */
+        private CompletionStage<Long> timeOf(GroupState state, TopicMetadata own, int source) {
+            if (state.markedMillis().isPresent()) {
+                return CompletableFuture.completedStage(state.markedMillis().getAsLong());
+            }
+            long count = own.segment(source).orElseThrow().count().orElseThrow();
+            return node.timeOf(new SegmentId(own.name(), source), count - 1)
+                    .exceptionally(unknown -> Long.MIN_VALUE)
+                    .thenApply(appended -> Math.max(appended, clockMillis.getAsLong()));
+        }
     }
 }

@@ -48,7 +48,7 @@ final class NodeDeadLetters implements DeadLetters {
                                         requests(letters).stream()
                                                 .map(
                                                         request ->
-                                                                Groups.append(node, topic, request)
+                                                                node.append(topic, request)
                                                                         .thenAccept(
                                                                                 NodeDeadLetters
                                                                                         ::requireStored)

@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
@@ -16,10 +17,9 @@ import org.jspecify.annotations.Nullable;
  * A group's state and the log that keeps it: changes are stored in the order in which they take
  * effect.
  *
- * <p>A change takes effect before it is stored. Nobody hears of it before, since each answer waits
- * for a record, and all before it are stored then. Storing a record proves that this node is still
- * the coordinator; an answer that stores none waits for {@link #confirmed} instead. The lock guards
- * the state; work under it never waits.
+ * <p>A change takes effect before it is stored. No client learns of it before, since each reply
+ * waits for a record or for {@link #confirmed}. The lock guards the state; work under it never
+ * waits.
  *
  * <p>The log also gets time marks. From the last one the next coordinator learns how long each
  * deadline had left, without comparing two wall clocks.
@@ -32,9 +32,9 @@ final class StoredState {
     private static final long IDLE_MARK_MILLIS_MIN = 1_000;
     private static final long IDLE_MARK_MILLIS_MAX = 60_000;
 
-    private final GroupLog log;
+    private final StateLog log;
     private final LongSupplier clockMillis;
-    private final BooleanSupplier isCoordinator;
+    private final BooleanSupplier hasTopic;
     private volatile LongConsumer whenDueEarlier = dueMillis -> {};
     private GroupState state;
     private long changeMarkMillis;
@@ -43,32 +43,29 @@ final class StoredState {
 
     /**
      * @param state what was read back, converted to this clock; null: the group is not created yet
-     * @param isCoordinator whether this node holds the lease of the log's segment at this moment
+     * @param hasTopic whether the topic that the group reads still exists
      */
     StoredState(
-            GroupLog log,
+            StateLog log,
             @Nullable GroupState state,
             LongSupplier clockMillis,
-            BooleanSupplier isCoordinator) {
+            BooleanSupplier hasTopic) {
         this.log = log;
         this.clockMillis = clockMillis;
-        this.isCoordinator = isCoordinator;
+        this.hasTopic = hasTopic;
         this.state = state;
-        if (state != null) {
-            addSnapshot();
-        }
     }
 
-    private CompletionStage<Void> addSnapshot() {
+    /** Returns the records of the whole state, or none if the group is not created yet. */
+    synchronized List<Buffer> snapshot() {
+        if (state == null) {
+            return List.of();
+        }
         changeMarkMillis = clockMillis.getAsLong();
         lastMarkMillis = changeMarkMillis;
         lastDeadlineMillis = state.pending().lastDueMillis();
         state.apply(GroupChange.timeMark(changeMarkMillis));
-        List<Buffer> records = GroupRecords.snapshot(state);
-        records.subList(0, records.size() - 1).forEach(log::add);
-        CompletionStage<Void> stored = log.add(records.get(records.size() - 1));
-        log.endSnapshot();
-        return stored;
+        return GroupRecords.snapshot(state);
     }
 
     /**
@@ -171,23 +168,17 @@ final class StoredState {
     }
 
     /**
-     * Completes when what was read from the state so far may be told: all earlier records are
-     * stored, and after that this node still holds the lease. Otherwise another coordinator may
-     * have changed the state, and the stage fails with an error that may be retried.
+     * Like {@link StateLog#confirmed}, but also fails if the topic that the group reads is gone.
      */
     CompletionStage<Void> confirmed() {
-        return log.stored()
-                .handle(
-                        (stored, failure) -> {
-                            if (!isCoordinator.getAsBoolean()) {
+        return log.confirmed()
+                .thenRun(
+                        () -> {
+                            if (!hasTopic.getAsBoolean()) {
                                 throw new RefusedException(
                                         ErrorCode.NO_LEADER,
-                                        "this node does not hold the lease of the group's coordinator; try again");
+                                        "the group's topic was deleted during the request; try again");
                             }
-                            if (failure != null) {
-                                throw log.failure();
-                            }
-                            return null;
                         });
     }
 
@@ -239,7 +230,7 @@ final class StoredState {
             GroupSettings settings, long start, long next, boolean isByKey) {
         state = new GroupState(settings, next, isByKey);
         state.apply(GroupChange.start(start));
-        return addSnapshot();
+        return log.addSnapshot(snapshot());
     }
 
     /** The approximate size of the state in memory. */
@@ -251,7 +242,7 @@ final class StoredState {
         return state != null;
     }
 
-    GroupLog log() {
+    StateLog log() {
         return log;
     }
 }

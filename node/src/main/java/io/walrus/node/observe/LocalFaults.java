@@ -23,11 +23,7 @@ final class LocalFaults {
             int node, ClusterMetadata view, DataPlaneWiring plane, SegmentStore store) {
         List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
-        List<TopicFailure> loads =
-                Stream.concat(
-                                plane.groups().failedLoads().stream(),
-                                plane.committedOffsets().failedLoads().stream())
-                        .toList();
+        List<TopicFailure> loads = plane.coordinators().failedLoads();
         List<TopicFailure> damage = damage(node, view, store).toList();
         add(faults, HealthCode.GROUP_STATE_LOST, node, only(loads, true));
         add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));

@@ -130,8 +130,9 @@ final class CommitHandlers {
                 own,
                 request,
                 index ->
-                        offsets.log(index)
-                                .thenCompose(log -> GroupSettings.answer(configs, log, metadata)),
+                        offsets.stored(index)
+                                .thenCompose(
+                                        stored -> GroupSettings.answer(configs, stored, metadata)),
                 reply -> reply);
     }
 
@@ -195,12 +196,7 @@ final class CommitHandlers {
             int index, RoutedRequest request, IntFunction<CompletionStage<Reply>> here) {
         Optional<TopicMetadata> own = CommittedOffsets.partition(metadata.view(), index);
         if (own.isEmpty()) {
-            forwarder.answer(
-                    request,
-                    new Reply.Err(
-                            ErrorCode.NO_LEADER,
-                            "this node does not know %s yet; try again"
-                                    .formatted(OffsetsTopic.NAME)));
+            forwarder.answer(request, CommittedOffsets.unknownTopic());
             return;
         }
         forwarder.toLeader(

@@ -8,9 +8,9 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
 import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.group.GroupMemory;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.BalanceOptions;
@@ -62,6 +62,7 @@ public final class DataPlaneWiring {
     private final Rollover rollover;
     private final LeadershipTransfer transfer;
     private final Drain drain;
+    private final CoordinatorRuntime coordinators;
     private final Groups groups;
     private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
@@ -143,17 +144,17 @@ public final class DataPlaneWiring {
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(router, metadata, rollover, cursors, reads, gate);
+        this.coordinators =
+                new CoordinatorRuntime(
+                        self, metadata, groupNode, scheduler, Runtime.getRuntime().maxMemory() / 4);
         this.committedOffsets =
-                new CommittedOffsets(self, metadata, groupNode, liveNodes, clockNanos);
+                new CommittedOffsets(coordinators, self.nodeId(), metadata, liveNodes);
         this.groups =
                 new Groups(
-                        self,
+                        coordinators,
                         metadata,
                         groupNode,
-                        new GroupMemory(
-                                memory.budget(NodeMemory.Use.READ_AHEAD),
-                                Runtime.getRuntime().maxMemory() / 4,
-                                clockNanos),
+                        memory.budget(NodeMemory.Use.READ_AHEAD),
                         scheduler,
                         store.clock()::latestMillis);
 
@@ -268,7 +269,7 @@ public final class DataPlaneWiring {
                                 waiters,
                                 cursors,
                                 groups,
-                                committedOffsets));
+                                coordinators));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.agreedCount(this::countOf);
@@ -307,6 +308,10 @@ public final class DataPlaneWiring {
     /** This node's progress in rebalancing. */
     public RebalanceReport rebalancing() {
         return rebalancer.report();
+    }
+
+    public CoordinatorRuntime coordinators() {
+        return coordinators;
     }
 
     /** The groups whose coordinator this node is. */

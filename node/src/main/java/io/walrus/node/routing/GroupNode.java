@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -21,6 +22,7 @@ import io.walrus.node.storage.WriteGate;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -80,8 +82,12 @@ final class GroupNode implements Groups.Node {
     }
 
     @Override
-    public EntrySource entries(StoredTopic topic) {
-        return source(topic, cursors.entries(topic));
+    public CompletionStage<List<Buffer>> payloads(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax) {
+        var from = new CursorPosition(segment.number(), offset);
+        return cursors.entries(segment.topic())
+                .readAt(from, entriesMax, bytesMax)
+                .thenApply(found -> found.from().equals(from) ? found.entries() : List.of());
     }
 
     @Override

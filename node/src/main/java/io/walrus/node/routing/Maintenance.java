@@ -4,7 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.append.AppendRouter;
-import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
@@ -65,7 +65,7 @@ public final class Maintenance {
             Waiters waiters,
             SharedCursors cursors,
             Groups groups,
-            CommittedOffsets committedOffsets) {}
+            CoordinatorRuntime coordinators) {}
 
     private static final long SLOW_TICK_MILLIS = 500;
 
@@ -115,7 +115,6 @@ public final class Maintenance {
 
         ticks.add(requests.longPolls().ticker());
         ticks.add(requests.handlers().longTakes().ticker());
-        ticks.add(requests.committedOffsets().ticker());
         ticks.add(requests.cursors().ticker());
         ticks.add(segments.rollover().ticker());
         ticks.add(copies.monitor().ticker());
@@ -175,7 +174,7 @@ public final class Maintenance {
     private void report(ViewChange change) {
         segments.retention().onChange(change);
         requests.groups().onChange(change);
-        requests.committedOffsets().onChange(change);
+        requests.coordinators().onChange(change);
         requests.handlers().longTakes().onChange();
 
         boolean hasLostTopics = segments.reconciler().onChange(change);
@@ -262,7 +261,7 @@ public final class Maintenance {
     public void stop() {
         ticks.forEach(Ticker::stop);
         slowTicks.forEach(Ticker::stop);
-        requests.groups().stop();
+        requests.coordinators().stop();
         monitors.forEach(Ticker::stop);
         copies.rebalancer().stop();
         copies.cursors().stop();

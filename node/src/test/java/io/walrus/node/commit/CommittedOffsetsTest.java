@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
@@ -80,7 +81,7 @@ final class CommittedOffsetsTest {
 
         assertThat(commit(5)).isCompletedExceptionally();
         assertThat(log().confirmed()).isCompletedExceptionally();
-        tickAfter(1_000);
+        node.scheduler.advance(1_000);
         assertThat(node.rollOvers).containsExactly(new SegmentId(OffsetsTopic.NAME, 1));
     }
 
@@ -91,10 +92,10 @@ final class CommittedOffsetsTest {
         node.error = ErrorCode.STORAGE_FULL;
         commit(4);
 
-        tickAfter(1_000);
+        node.scheduler.advance(1_000);
         assertThat(committed()).containsExactly(3L);
         assertThat(node.rollOvers).isEmpty();
-        tickAfter(30_000);
+        node.scheduler.advance(30_000);
         assertThat(node.rollOvers).contains(new SegmentId(OffsetsTopic.NAME, 1));
     }
 
@@ -109,12 +110,12 @@ final class CommittedOffsetsTest {
 
     @Test
     void formerCoordinatorCannotWriteToTheNextSegment() {
-        OffsetsLog former = log();
+        StoredOffsets former = log();
         node.roll(0, 1);
 
         assertThat(former.write(List.of(offset(0, 1, "")))).isCompletedExceptionally();
         assertThat(committed()).isEmpty();
-        assertThat(former.ended()).isCompleted();
+        assertThat(former.log().ended()).isCompleted();
     }
 
     @Test
@@ -124,10 +125,10 @@ final class CommittedOffsetsTest {
         commit(4);
         node.roll(0, 1);
         node.isUnreadable = true;
-        assertThat(refusal().message()).contains("expected 2 entries in segment 2");
+        assertThat(refusal().message()).contains("expected 2 records in segment 2");
 
         node.isUnreadable = false;
-        tickAfter(200);
+        node.scheduler.advance(200);
 
         assertThat(committed()).containsExactly(4L);
     }
@@ -142,7 +143,7 @@ final class CommittedOffsetsTest {
         assertThat(refusal().message()).contains("walrus cluster accept-loss");
 
         node.apply(new GiveUpSegment(new SegmentId(OffsetsTopic.NAME, 2), node.own(0).id(), true));
-        tickAfter(200);
+        node.scheduler.advance(200);
 
         assertThat(committed()).containsExactly(3L);
         assertThat(commit(5)).isCompleted();
@@ -157,6 +158,7 @@ final class CommittedOffsetsTest {
         node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
 
         assertThat(refusal().code()).isEqualTo(ErrorCode.GONE);
+        assertThat(node.runtime.failedLoads()).singleElement().matches(TopicFailure::isFinal);
         assertThat(refusal().message())
                 .contains("walrus topic delete __group.0.kafka-offsets --yes");
 
@@ -176,7 +178,7 @@ final class CommittedOffsetsTest {
                         open.epoch(),
                         Optional.of(Placement.single(1))));
 
-        assertThat(refusal().message()).contains("segment 2 is not sealed yet");
+        assertThat(refusal().message()).contains("segment 2 of", "is not sealed yet");
         assertThat(node.openSegment(0)).isEmpty();
     }
 
@@ -195,36 +197,32 @@ final class CommittedOffsetsTest {
         for (int i = 0; i < 27; i++) {
             log().write(largeChange(i));
         }
-        tickAfter(1_000);
+        node.scheduler.advance(1_000);
         assertThat(node.rollOvers).isEmpty();
 
         log().write(largeChange(27));
-        tickAfter(0);
+        node.scheduler.advance(100);
         assertThat(node.rollOvers).hasSize(1);
     }
 
     @Test
     void leadershipMovesOnlyIfAnotherNodeHasAKafkaPortAndThisOneHasNone() {
-        tickAfter(0);
-        tickAfter(1_000);
+        node.scheduler.advance(100);
+        node.scheduler.advance(1_000);
         assertThat(node.rollOvers).isEmpty();
 
         node.apply(new SetKafkaAddress(2, "store-2", 1, Optional.of(new KafkaAddress("h", 9092))));
-        tickAfter(0);
+        node.scheduler.advance(100);
         assertThat(node.rollOvers).hasSize(CommittedOffsets.PARTITIONS);
+        node.rollOvers.clear();
 
         node.apply(new SetKafkaAddress(1, "store-1", 1, Optional.of(new KafkaAddress("h", 9093))));
-        tickAfter(0);
-        assertThat(node.rollOvers).hasSize(CommittedOffsets.PARTITIONS);
+        node.scheduler.advance(100);
+        assertThat(node.rollOvers).isEmpty();
     }
 
-    private void tickAfter(long millis) {
-        node.scheduler.advance(millis);
-        node.offsets.tick();
-    }
-
-    private OffsetsLog log() {
-        return node.offsets.log(0).toCompletableFuture().join();
+    private StoredOffsets log() {
+        return node.offsets.stored(0).toCompletableFuture().join();
     }
 
     private CompletionStage<Void> commit(long offset) {

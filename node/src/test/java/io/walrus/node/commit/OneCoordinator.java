@@ -1,6 +1,7 @@
 package io.walrus.node.commit;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
@@ -11,22 +12,18 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
-import io.walrus.node.group.EntrySource;
-import io.walrus.node.group.Groups;
+import io.walrus.node.coordinator.CoordinatorNode;
+import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ManualScheduler;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -37,16 +34,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 
 /**
  * Node 1 of two, which leads every topic. Only the disk, the network and the clock are replaced.
  */
-public final class OneCoordinator implements Groups.Node {
+public final class OneCoordinator implements CoordinatorNode {
 
     public final FakeMetadata metadata = new FakeMetadata();
     public final ManualScheduler scheduler = new ManualScheduler();
-    public final CommittedOffsets offsets;
+    final CoordinatorRuntime runtime =
+            new CoordinatorRuntime(
+                    new LeaseHolder(1, "store-1", 1), metadata, this, scheduler, Long.MAX_VALUE);
+    public final CommittedOffsets offsets =
+            new CommittedOffsets(runtime, 1, metadata, () -> Set.of(1, 2));
 
     public volatile boolean hasLease = true;
 
@@ -57,7 +57,7 @@ public final class OneCoordinator implements Groups.Node {
 
     public volatile ErrorCode error = ErrorCode.UNKNOWN;
     boolean isUnreadable;
-    final List<SegmentId> rollOvers = new ArrayList<>();
+    final Set<SegmentId> rollOvers = ConcurrentHashMap.newKeySet();
 
     private final Map<StoredSegment, List<Buffer>> segments = new ConcurrentHashMap<>();
 
@@ -68,20 +68,15 @@ public final class OneCoordinator implements Groups.Node {
             apply(new MetadataCommand.RegisterNode(node, ""));
         }
         create(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS);
-        offsets =
-                new CommittedOffsets(
-                        new LeaseHolder(1, "store-1", 1),
-                        metadata,
-                        this,
-                        () -> Set.of(1, 2),
-                        scheduler::nanoTime);
     }
 
     public void apply(MetadataCommand command) {
+        ClusterMetadata before = metadata.view();
         Outcome outcome = metadata.apply(command);
         if (!outcome.isApplied()) {
             throw new AssertionError(outcome);
         }
+        runtime.onChange(ViewChange.of(before, command, metadata.view()));
     }
 
     public long create(String name, int partitions) {
@@ -167,41 +162,10 @@ public final class OneCoordinator implements Groups.Node {
 
     /** Returns two entries at a time, so that loading takes several reads. */
     @Override
-    public EntrySource entries(StoredTopic topic) {
-        return (from, entriesMax, bytesMax) -> {
-            List<Buffer> all = isUnreadable ? List.of() : segment(topic.segment(from.segment()));
-            return CompletableFuture.completedStage(
-                    new ReadResult(
-                            from,
-                            all.stream()
-                                    .skip(from.offset())
-                                    .limit(Math.min(2, entriesMax))
-                                    .toList()));
-        };
-    }
-
-    @Override
-    public EntrySource records(StoredTopic topic) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletionStage<Reply> ask(Command.OnTopic request) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void register(String topic, Consumer<Reply> answer) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletionStage<Long> endOf(SegmentId segment) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletionStage<Long> timeOf(SegmentId segment, long offset) {
-        throw new UnsupportedOperationException();
+    public CompletionStage<List<Buffer>> payloads(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax) {
+        List<Buffer> all = isUnreadable ? List.of() : segment(segment);
+        return CompletableFuture.completedStage(
+                all.stream().skip(offset).limit(Math.min(2, entriesMax)).toList());
     }
 }

@@ -34,7 +34,7 @@ final class StateFormatTest {
         var replay = new StateFormat.Replay();
         golden().forEach(replay::add);
 
-        assertThat(requireNonNull(replay.state()).records())
+        assertThat(replay.state().orElseThrow().records())
                 .containsExactly(membership("k2", "v2"), offset(1, 41));
     }
 
@@ -44,7 +44,7 @@ final class StateFormatTest {
         List<Buffer> golden = golden("group-configs-1.hex");
         var replay = new StateFormat.Replay();
         golden.forEach(replay::add);
-        OffsetsState state = requireNonNull(replay.state());
+        OffsetsState state = replay.state().orElseThrow();
 
         assertThat(StateFormat.encode(List.of(set, new StateRecord.Config("g", "b", null))))
                 .isEqualTo(golden);

@@ -18,6 +18,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.cursor.TopicOffsets;
@@ -60,6 +61,7 @@ final class OneGroup implements Groups.Node {
     static final int STATE_BYTES_MAX = 16 << 20;
 
     final FakeMetadata metadata = new FakeMetadata();
+    final CoordinatorRuntime runtime;
     final Groups groups;
     final ManualScheduler scheduler = new ManualScheduler();
     final MemoryBudget budget = new MemoryBudget(4 << 20);
@@ -93,6 +95,7 @@ final class OneGroup implements Groups.Node {
     long bytesRead;
 
     int readCount;
+    int stateReads;
     int rollOvers;
 
     /** A place that cannot be read. */
@@ -113,12 +116,19 @@ final class OneGroup implements Groups.Node {
         }
         create("t");
         create(ownName());
-        groups =
-                new Groups(
+        runtime =
+                new CoordinatorRuntime(
                         new LeaseHolder(1, "store-1", 1),
                         metadata,
                         this,
-                        new GroupMemory(budget, STATE_BYTES_MAX, scheduler::nanoTime),
+                        scheduler,
+                        STATE_BYTES_MAX);
+        groups =
+                new Groups(
+                        runtime,
+                        metadata,
+                        this,
+                        budget,
                         scheduler,
                         () -> scheduler.currentTimeMillis() + wallOffsetMillis);
     }
@@ -130,7 +140,9 @@ final class OneGroup implements Groups.Node {
             throw new AssertionError(outcome);
         }
         if (groups != null) {
-            groups.onChange(ViewChange.of(before, command, metadata.view()));
+            ViewChange change = ViewChange.of(before, command, metadata.view());
+            groups.onChange(change);
+            runtime.onChange(change);
         }
     }
 
@@ -359,8 +371,17 @@ final class OneGroup implements Groups.Node {
     }
 
     @Override
-    public EntrySource entries(StoredTopic topic) {
-        return source(topic, false);
+    public CompletionStage<List<Buffer>> payloads(
+            StoredSegment own, long offset, int entriesMax, int bytesMax) {
+        stateReads++;
+        if (readFailure != null) {
+            return CompletableFuture.failedStage(readFailure);
+        }
+        return CompletableFuture.completedStage(
+                segments.getOrDefault(own, List.of()).stream()
+                        .skip(offset)
+                        .limit(entriesMax)
+                        .toList());
     }
 
     @Override

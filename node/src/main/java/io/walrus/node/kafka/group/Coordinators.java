@@ -1,10 +1,9 @@
 package io.walrus.node.kafka.group;
 
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.commit.CommittedOffsets;
-import io.walrus.node.commit.OffsetsLog;
+import io.walrus.node.commit.StoredOffsets;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.segment.Refusals;
@@ -12,7 +11,6 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,7 +49,7 @@ final class Coordinators implements AutoCloseable {
 
     private static final List<String> PARTITION_NAMES =
             IntStream.range(0, CommittedOffsets.PARTITIONS)
-                    .mapToObj(index -> new Partition(OffsetsTopic.NAME, index).storedName())
+                    .mapToObj(CommittedOffsets::nameOf)
                     .toList();
 
     private final CommittedOffsets offsets;
@@ -64,7 +62,7 @@ final class Coordinators implements AutoCloseable {
     private final Executor thread;
     private volatile boolean isClosed;
 
-    private final Map<OffsetsLog, Shard> shards = new LinkedHashMap<>();
+    private final Map<StoredOffsets, Shard> shards = new LinkedHashMap<>();
     private MetadataService.@Nullable Subscription changes;
     private @Nullable TopicImage image;
 
@@ -87,17 +85,17 @@ final class Coordinators implements AutoCloseable {
         this.thread = thread;
         offsets.reports()
                 .describeWith(
-                        log ->
+                        stored ->
                                 run(
-                                        log,
+                                        stored,
                                         shard ->
                                                 CompletableFuture.completedStage(
                                                         GroupDescriptions.of(shard))));
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
-                log -> {
-                    if (!log.state().isEmpty()) {
-                        run(log, shard -> CompletableFuture.completedStage(true));
+                stored -> {
+                    if (!stored.state().isEmpty()) {
+                        run(stored, shard -> CompletableFuture.completedStage(true));
                     }
                 });
     }
@@ -157,12 +155,12 @@ final class Coordinators implements AutoCloseable {
                 CommittedOffsets.partition(metadata.view(), index).isPresent()
                         ? CompletableFuture.completedStage(true)
                         : metadata.catchUp();
-        return known.thenCompose(isUpToDate -> offsets.log(index))
+        return known.thenCompose(isUpToDate -> offsets.stored(index))
                 .exceptionally(
                         failure -> {
                             throw notLoaded(index, Refusals.of(failure));
                         })
-                .thenCompose(log -> run(log, work))
+                .thenCompose(stored -> run(stored, work))
                 .whenComplete((result, failure) -> report(api, index, failure));
     }
 
@@ -196,6 +194,11 @@ final class Coordinators implements AutoCloseable {
         };
     }
 
+    /** Returns whether this node leads a group's partition and holds its lease at this moment. */
+    boolean hasLease(String group) {
+        return offsets.hasLease(CommittedOffsets.partitionOf(group));
+    }
+
     private ApiException notLoaded(int index, Reply.Err cause) {
         if (!offsets.hasLease(index)) {
             return Errors.NOT_COORDINATOR.exception();
@@ -205,28 +208,29 @@ final class Coordinators implements AutoCloseable {
                 : new CoordinatorNotAvailableException(cause.message());
     }
 
-    private <T> CompletionStage<T> run(OffsetsLog log, Function<Shard, CompletionStage<T>> work) {
-        return CompletableFuture.supplyAsync(() -> work.apply(shardOf(log)), thread)
+    private <T> CompletionStage<T> run(
+            StoredOffsets stored, Function<Shard, CompletionStage<T>> work) {
+        return CompletableFuture.supplyAsync(() -> work.apply(shardOf(stored)), thread)
                 .thenCompose(result -> result)
                 .whenComplete((result, failure) -> logUnexpected(failure));
     }
 
-    private Shard shardOf(OffsetsLog log) {
-        if (isClosed || log.isBroken() || !log.isCoordinator()) {
+    private Shard shardOf(StoredOffsets stored) {
+        if (isClosed || stored.log().isBroken() || !stored.log().isCoordinator()) {
             throw Errors.NOT_COORDINATOR.exception();
         }
-        Shard shard = shards.get(log);
+        Shard shard = shards.get(stored);
         if (shard == null) {
-            shard = Shard.load(log, image(), thread, scheduler, clock, settings);
-            shards.put(log, shard);
-            log.ended().thenRunAsync(() -> unload(log), thread);
+            shard = Shard.load(stored, image(), thread, scheduler, clock, settings);
+            shards.put(stored, shard);
+            stored.log().ended().thenRunAsync(() -> unload(stored), thread);
         }
         return shard;
     }
 
-    private void unload(OffsetsLog log) {
+    private void unload(StoredOffsets stored) {
         if (!isClosed) {
-            Optional.ofNullable(shards.remove(log)).ifPresent(Shard::unload);
+            Optional.ofNullable(shards.remove(stored)).ifPresent(Shard::unload);
         }
     }
 
@@ -264,7 +268,7 @@ final class Coordinators implements AutoCloseable {
             return;
         }
         isClosed = true;
-        offsets.whenLoaded(log -> {});
+        offsets.whenLoaded(stored -> {});
         try {
             CompletableFuture.runAsync(this::unloadAll, thread)
                     .get(GroupThread.CLOSE_SECONDS_MAX, TimeUnit.SECONDS);

@@ -186,16 +186,23 @@ final class OffsetApis {
                                                         .keep(read(shard, request, group))))
                         : CompletableFuture.failedStage(Errors.NOT_COORDINATOR.exception());
         return found.exceptionally(
-                failure -> {
-                    // Consumers before Kafka 3.9 do not retry after COORDINATOR_NOT_AVAILABLE here.
-                    Errors error = Errors.forException(failure);
-                    return OffsetFetchResponse.groupError(
-                            group,
-                            error == Errors.COORDINATOR_NOT_AVAILABLE
-                                    ? Errors.NOT_COORDINATOR
-                                    : error,
-                            request.version());
-                });
+                failure ->
+                        OffsetFetchResponse.groupError(
+                                group, fetchError(group.groupId(), failure), request.version()));
+    }
+
+    /**
+     * librdkafka does not repeat an OffsetFetch after NOT_COORDINATOR, so the node that holds the
+     * lease asks the client to wait instead. Without the lease, a node may be cut off and must send
+     * the client away.
+     */
+    private Errors fetchError(String group, Throwable failure) {
+        Errors error = Errors.forException(failure);
+        if (error == Errors.NOT_COORDINATOR && coordinators.hasLease(group)) {
+            return Errors.COORDINATOR_LOAD_IN_PROGRESS;
+        }
+        // Consumers before Kafka 3.9 do not retry after COORDINATOR_NOT_AVAILABLE here.
+        return error == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : error;
     }
 
     /** Those who may read a topic or administer it may see the groups that read it. */

@@ -1,9 +1,9 @@
 package io.walrus.node.kafka.group;
 
 import io.walrus.node.commit.CommittedOffset;
-import io.walrus.node.commit.OffsetsLog;
 import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
+import io.walrus.node.commit.StoredOffsets;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import java.util.HashSet;
@@ -22,8 +22,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 
 /**
- * Kafka's coordinator for one partition of the offsets topic, for as long as one {@link OffsetsLog}
- * lasts. Only the coordinator's thread may call, and stages complete on it.
+ * Kafka's coordinator for one partition of the offsets topic, for as long as one {@link
+ * StoredOffsets} lasts. Only the coordinator's thread may call, and stages complete on it.
  *
  * <p>A change takes effect in memory before it is stored, and every answer waits until the earlier
  * changes are stored. Nothing is ever rolled back: after a failed write, the shard is discarded.
@@ -46,7 +46,7 @@ final class Shard {
      */
     record Settings(long bytesMax, int rebalanceDelayMillis) {}
 
-    private final OffsetsLog log;
+    private final StoredOffsets offsets;
     private final Executor thread;
     private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
@@ -56,21 +56,22 @@ final class Shard {
     private boolean isUnloaded;
 
     private Shard(
-            OffsetsLog log,
+            StoredOffsets offsets,
             TopicImage image,
             Executor thread,
             Scheduler scheduler,
             ClusterClock clock,
             Settings settings) {
-        this.log = log;
+        this.offsets = offsets;
         this.image = image;
         this.thread = thread;
         this.tasks = new ShardTasks(scheduler, clock, thread);
-        this.kafka = ShardFactory.create(log, tasks, scheduler, settings.rebalanceDelayMillis());
+        this.kafka =
+                ShardFactory.create(offsets, tasks, scheduler, settings.rebalanceDelayMillis());
         this.memory =
                 new ShardMemory(
                         settings.bytesMax(),
-                        () -> log.state().bytes() + tasks.bytes(),
+                        () -> offsets.state().bytes() + tasks.bytes(),
                         kafka,
                         scheduler::nanoTime);
     }
@@ -80,14 +81,14 @@ final class Shard {
      * group, only that is dropped: its members join again and keep their offsets.
      */
     static Shard load(
-            OffsetsLog log,
+            StoredOffsets offsets,
             TopicImage image,
             Executor thread,
             Scheduler scheduler,
             ClusterClock clock,
             Settings settings) {
         List<StateRecord> records =
-                log.state().records().stream()
+                offsets.state().records().stream()
                         .filter(record -> !(record instanceof StateRecord.Config))
                         .toList();
         var rejected = new HashSet<String>();
@@ -95,7 +96,7 @@ final class Shard {
         int rejectedBefore;
         do {
             rejectedBefore = rejected.size();
-            shard = new Shard(log, image, thread, scheduler, clock, settings);
+            shard = new Shard(offsets, image, thread, scheduler, clock, settings);
             shard.restore(records, rejected);
         } while (rejected.size() > rejectedBefore);
 
@@ -104,7 +105,7 @@ final class Shard {
                         .flatMap(record -> removal(record, image, rejected).stream())
                         .toList();
         if (!removals.isEmpty()) {
-            log.write(removals);
+            offsets.write(removals);
         }
         shard.tasks.onResult(shard::store);
         shard.kafka.onLoaded(image);
@@ -153,7 +154,7 @@ final class Shard {
     }
 
     OffsetsState stored() {
-        return log.state();
+        return offsets.state();
     }
 
     TopicImage image() {
@@ -162,7 +163,7 @@ final class Shard {
 
     /** Returns whether {@code mayUse} accepts every topic in which a group has offsets. */
     boolean allows(String group, Predicate<String> mayUse) {
-        return log.state().topicsOf(group).stream().allMatch(mayUse);
+        return offsets.state().topicsOf(group).stream().allMatch(mayUse);
     }
 
     /** Returns what was read from the state, once that is stored and known to be current. */
@@ -172,10 +173,11 @@ final class Shard {
 
     /** Applies and stores the records of an operation, and then returns its response. */
     <T> CompletionStage<T> store(CoordinatorResult<T, CoordinatorRecord> result) {
-        CompletionStage<Void> stored = result.records().isEmpty() ? log.confirmed() : write(result);
+        CompletionStage<Void> stored =
+                result.records().isEmpty() ? offsets.confirmed() : write(result);
         return stored.handleAsync(
                 (done, failure) -> {
-                    if (log.isBroken()) {
+                    if (offsets.log().isBroken()) {
                         unload();
                     }
                     CompletableFuture<Void> appended = isUnloaded ? null : result.appendFuture();
@@ -200,11 +202,11 @@ final class Shard {
             if (result.replayRecords()) {
                 result.records().forEach(this::replay);
             }
-            return log.write(change);
+            return offsets.write(change);
         } catch (RuntimeException failure) {
             // The state in memory may be half changed, so it is loaded again from the log.
             Coordinators.logUnexpected(failure);
-            log.end();
+            offsets.log().end();
             return CompletableFuture.failedStage(failure);
         }
     }

@@ -2,7 +2,7 @@ package io.walrus.node.kafka.group;
 
 import com.yammer.metrics.core.MetricsRegistry;
 import io.walrus.metadata.OffsetsTopic;
-import io.walrus.node.commit.OffsetsLog;
+import io.walrus.node.commit.StoredOffsets;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.Optional;
@@ -44,12 +44,12 @@ final class ShardFactory {
     }
 
     static GroupCoordinatorShard create(
-            OffsetsLog log, ShardTasks tasks, Scheduler scheduler, int rebalanceDelayMillis) {
+            StoredOffsets stored, ShardTasks tasks, Scheduler scheduler, int rebalanceDelayMillis) {
         var logs = new DebugLogs();
         // These registries start no threads and publish nothing, unlike the default ones.
         var metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
         return new GroupCoordinatorShard.Builder(
-                        configWith(rebalanceDelayMillis), new GroupConfigs.Manager(log.state()))
+                        configWith(rebalanceDelayMillis), new GroupConfigs.Manager(stored.state()))
                 .withAuthorizerPlugin(Optional.empty())
                 .withLogContext(logs)
                 .withSnapshotRegistry(new SnapshotRegistry(logs))
@@ -57,7 +57,7 @@ final class ShardFactory {
                 .withTimer(tasks.timer())
                 .withExecutor(tasks.executor())
                 .withCoordinatorMetrics(metrics)
-                .withTopicPartition(new TopicPartition(OffsetsTopic.NAME, log.index()))
+                .withTopicPartition(new TopicPartition(OffsetsTopic.NAME, stored.index()))
                 .build();
     }
 

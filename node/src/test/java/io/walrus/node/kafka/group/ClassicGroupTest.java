@@ -142,7 +142,7 @@ final class ClassicGroupTest {
                         GROUP, Buffer.buffer().appendShort((short) 999), Buffer.buffer("?"));
         broker.node
                 .offsets
-                .log(OneBroker.PARTITION)
+                .stored(OneBroker.PARTITION)
                 .thenCompose(log -> log.write(List.of(unknownType)))
                 .toCompletableFuture()
                 .join();

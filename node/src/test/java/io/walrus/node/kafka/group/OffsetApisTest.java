@@ -5,7 +5,7 @@ import static io.walrus.node.kafka.group.OneBroker.commitRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.commit.CommittedOffset;
-import io.walrus.node.commit.OffsetsLog;
+import io.walrus.node.commit.StoredOffsets;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -61,12 +61,24 @@ final class OffsetApisTest {
         broker.commit("orders", 0, 5);
         broker.node.entriesLeft = 0;
         assertThat(broker.commit("orders", 0, 6)).isEqualTo(Errors.NOT_COORDINATOR);
-        assertThat(broker.fetch("orders")).isEqualTo(Errors.NOT_COORDINATOR);
+        assertThat(broker.fetch("orders")).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
 
         broker.node.entriesLeft = Integer.MAX_VALUE;
         broker.move();
 
         assertThat(broker.fetch("orders")).isEqualTo(5L);
+    }
+
+    @Test
+    void fetchIsSentAwayOnlyWithoutTheLease() {
+        broker.commit("orders", 0, 5);
+
+        broker.node.hasLease = false;
+        assertThat(broker.fetch("orders")).isEqualTo(Errors.NOT_COORDINATOR);
+
+        broker.node.hasLease = true;
+        broker.node.roll(OneBroker.PARTITION, 2);
+        assertThat(broker.fetch("orders")).isEqualTo(Errors.NOT_COORDINATOR);
     }
 
     @Test
@@ -127,7 +139,8 @@ final class OffsetApisTest {
                         "",
                         0,
                         -1);
-        OffsetsLog log = broker.node.offsets.log(OneBroker.PARTITION).toCompletableFuture().join();
+        StoredOffsets log =
+                broker.node.offsets.stored(OneBroker.PARTITION).toCompletableFuture().join();
         log.write(List.of(offset));
         assertThat(log.state().isEmpty()).isFalse();
         broker.node.delete("orders");

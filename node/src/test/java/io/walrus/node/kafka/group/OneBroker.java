@@ -247,7 +247,7 @@ final class OneBroker implements AutoCloseable {
     /** Starts the next segment, so that the state is loaded again. */
     void move() {
         node.roll(PARTITION, 1);
-        node.offsets.tick();
+        pass(100);
         pass(0);
     }
 

@@ -6,21 +6,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.coordinator.StateLoader;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** State that cannot be read is never replaced by an older or an empty one. */
-class GroupLoaderTest {
+class GroupLoadingTest {
 
     private final OneGroup group = new OneGroup();
 
@@ -41,9 +47,70 @@ class GroupLoaderTest {
 
         copy.clear();
         copy.addAll(all);
+        group.pass(200);
         assertThat(group.take(1)).isEmpty();
         assertThat(group.metadata.proposed())
                 .hasExactlyElementsOfTypes(MetadataCommand.RemoveSegments.class);
+    }
+
+    @Test
+    void failedLoadIsSpacedOutReportedAndRetriedWithoutARequest() {
+        finishOneEntry();
+        group.failOver(1);
+        group.readFailure = new RefusedException(ErrorCode.UNKNOWN, "down");
+        assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_LEADER);
+        assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_LEADER);
+        assertThat(group.stateReads).isOne();
+        assertThat(group.runtime.failedLoads()).isEmpty();
+
+        group.pass(600_000);
+        assertThat(group.stateReads).isBetween(100, 150);
+        assertThat(group.runtime.failedLoads())
+                .singleElement()
+                .asString()
+                .contains("group g of t", "down");
+
+        group.readFailure = null;
+        group.pass(5_000);
+        assertThat(group.runtime.failedLoads()).isEmpty();
+        assertThat(group.segment(group.own(), 2)).isNotEmpty();
+    }
+
+    @Test
+    void sealEndsTheDelayAfterAFailedLoad() {
+        finishOneEntry();
+        var first = new SegmentId(group.ownName(), 1);
+        group.apply(
+                new MetadataCommand.BeginSeal(
+                        first,
+                        group.own().lastSegment().epoch(),
+                        Optional.of(Placement.single(1))));
+        assertRefused(group.ask(OneGroup.takeCommand(1)), ErrorCode.NO_LEADER);
+
+        group.apply(
+                new MetadataCommand.CompleteSeal(
+                        first,
+                        group.own().firstSegment().epoch(),
+                        "store-1",
+                        group.segment(group.own(), 1).size(),
+                        group.own().cursor(),
+                        Optional.empty()));
+
+        assertThat(group.take(1)).isEmpty();
+    }
+
+    @Test
+    void requestWithAnOlderViewStartsNoSecondTerm() {
+        finishOneEntry();
+        TopicMetadata stale = group.own();
+        group.failOver(1);
+        group.set(0);
+        int records = group.segment(group.own(), 2).size();
+
+        group.groups.answer(stale, group.topic("t"), OneGroup.takeCommand(1), () -> true);
+        group.take(1);
+
+        assertThat(group.segment(group.own(), 2)).hasSize(records);
     }
 
     @Test
@@ -92,8 +159,8 @@ class GroupLoaderTest {
                         List.of("none"));
         group.failOver(1);
 
-        assertThat(GroupLoader.lacksRecords(restored)).isTrue();
-        assertThat(GroupLoader.lacksRecords(group.own().firstSegment())).isFalse();
+        assertThat(StateLoader.lacksRecords(restored)).isTrue();
+        assertThat(StateLoader.lacksRecords(group.own().firstSegment())).isFalse();
     }
 
     /** Unless each append is synced, a power cut can empty the open segment. */

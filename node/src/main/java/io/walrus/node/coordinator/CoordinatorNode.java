@@ -1,0 +1,46 @@
+package io.walrus.node.coordinator;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.SegmentId;
+import io.walrus.node.append.AppendListener;
+import io.walrus.node.append.AppendResult;
+import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredSegment;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** What coordinators use of their node. Any thread may call; nothing blocks. */
+public interface CoordinatorNode {
+
+    void append(String topic, AppendRequest request, AppendListener listener);
+
+    /** Completes with the first failure, or with the last result if there is none. */
+    default CompletionStage<AppendResult> append(String topic, AppendRequest request) {
+        var done = new CompletableFuture<AppendResult>();
+        var left = new int[] {request.count()};
+        append(
+                topic,
+                request,
+                (count, result) -> {
+                    left[0] -= count;
+                    if (left[0] == 0 || result instanceof AppendResult.Failed) {
+                        done.complete(result);
+                    }
+                });
+        return done;
+    }
+
+    /**
+     * Reads the payloads of consecutive entries of a segment, from any replica. Returns none if the
+     * entry at {@code offset} is not available.
+     */
+    CompletionStage<List<Buffer>> payloads(
+            StoredSegment segment, long offset, int entriesMax, int bytesMax);
+
+    /** Starts or joins the rollover of a segment that this node leads. */
+    CompletionStage<Void> rollOver(SegmentId segment);
+
+    /** Returns whether this node holds the lease of an open segment at this moment. */
+    boolean leads(StoredSegment segment);
+}
