@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.VarBytes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

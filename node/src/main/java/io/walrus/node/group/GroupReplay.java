@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.coordinator.StateMachine;
+import io.walrus.node.storage.VarBytes;
 import java.util.Optional;
 
 /**

@@ -1,10 +1,9 @@
 package io.walrus.node.storage;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.node.storage.ProducerHistory.Producer;
 import io.walrus.node.storage.ProducerHistory.Run;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -61,7 +60,7 @@ public final class ProducerHistoryFormat {
             free -= bytes;
             kept++;
         }
-        var out = new ByteArrayOutputStream();
+        var out = Buffer.buffer();
         write(
                 out,
                 VERSION,
@@ -73,29 +72,28 @@ public final class ProducerHistoryFormat {
         for (Map.Entry<Long, Producer> one : all.subList(0, kept)) {
             extra -= writeWithin(out, one.getKey(), one.getValue(), extra);
         }
-        return out.toByteArray();
+        return out.getBytes();
     }
 
     /** Writes a producer's last five runs and as many more as fit; returns the extra bytes used. */
-    private static int writeWithin(
-            ByteArrayOutputStream out, long id, Producer producer, int extraBytesMax) {
+    private static int writeWithin(Buffer out, long id, Producer producer, int extraBytesMax) {
         int least = bytesOf(id, producer.keeping(ProducerHistory.RUNS_MIN));
         Producer kept = producer;
         while (bytesOf(id, kept) - least > extraBytesMax) {
             kept = kept.keeping(Math.max(ProducerHistory.RUNS_MIN, kept.runs().size() / 2));
         }
-        int start = out.size();
+        int start = out.length();
         write(out, id, kept);
-        return out.size() - start - least;
+        return out.length() - start - least;
     }
 
     private static int bytesOf(long id, Producer producer) {
-        var out = new ByteArrayOutputStream();
+        var out = Buffer.buffer();
         write(out, id, producer);
-        return out.size();
+        return out.length();
     }
 
-    private static void write(ByteArrayOutputStream out, long id, Producer producer) {
+    private static void write(Buffer out, long id, Producer producer) {
         write(out, id, producer.seenMillis(), producer.forgottenEnd(), producer.runs().size());
         long end = producer.forgottenEnd();
         for (Run run : producer.runs()) {
@@ -104,13 +102,9 @@ public final class ProducerHistoryFormat {
         }
     }
 
-    private static void write(ByteArrayOutputStream out, long... numbers) {
+    private static void write(Buffer out, long... numbers) {
         for (long number : numbers) {
-            long rest = number;
-            for (; rest > 0x7f; rest >>>= 7) {
-                out.write((int) rest | 0x80);
-            }
-            out.write((int) rest);
+            VarBytes.append(out, number);
         }
     }
 
@@ -120,7 +114,7 @@ public final class ProducerHistoryFormat {
      * @throws IllegalArgumentException if the bytes are not one
      */
     public static ProducerHistory decode(byte[] bytes) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
+        var in = new VarBytes.Reader(Buffer.buffer(bytes));
         long version = number(in);
         if (version != VERSION) {
             throw malformed("expected version " + VERSION + ", found " + version);
@@ -132,13 +126,13 @@ public final class ProducerHistoryFormat {
             unread.add(integer(in));
         }
         var producers = new HashMap<Long, Producer>();
-        while (in.hasRemaining()) {
+        while (!in.isAtEnd()) {
             producers.put(number(in), producer(in));
         }
         return new ProducerHistory(producers, hasForgotten, lostSegment, unread);
     }
 
-    private static Producer producer(ByteBuffer in) {
+    private static Producer producer(VarBytes.Reader in) {
         long seenMillis = number(in);
         long forgottenEnd = number(in);
         var runs = new ArrayList<Run>();
@@ -154,7 +148,7 @@ public final class ProducerHistoryFormat {
         return new Producer(seenMillis, forgottenEnd, runs);
     }
 
-    private static int integer(ByteBuffer in) {
+    private static int integer(VarBytes.Reader in) {
         long number = number(in);
         if (number > Integer.MAX_VALUE) {
             throw malformed(
@@ -166,16 +160,17 @@ public final class ProducerHistoryFormat {
         return (int) number;
     }
 
-    private static long number(ByteBuffer in) {
-        long number = 0;
-        for (int i = 0; i < NUMBER_BYTES_MAX && in.hasRemaining(); i++) {
-            byte next = in.get();
-            number |= (next & 0x7fL) << (7 * i);
-            if (next >= 0) {
+    private static long number(VarBytes.Reader in) {
+        int start = in.position();
+        try {
+            long number = in.number();
+            if (in.position() - start <= NUMBER_BYTES_MAX) {
                 return number;
             }
+        } catch (IndexOutOfBoundsException ended) {
+            throw malformed("the number at byte " + start + " is incomplete");
         }
-        throw malformed("the number before byte " + in.position() + " is incomplete");
+        throw malformed("the number at byte " + start + " has more than 63 bits");
     }
 
     private static IllegalArgumentException malformed(String why) {
