@@ -61,6 +61,9 @@ public sealed interface Command extends Request {
     /** A command for backups and recovery. See {@link BackupCommand} and {@link LossCommand}. */
     non-sealed interface OfBackups extends Command {}
 
+    /** A command between nodes. See {@link WatchCommand}. */
+    non-sealed interface OfWatches extends Command {}
+
     /** A command with a prefix. See {@link PinnedCommand}. */
     non-sealed interface Prefixed extends OnTopic {}
 

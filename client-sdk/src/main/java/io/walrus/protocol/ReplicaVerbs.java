@@ -106,5 +106,16 @@ final class ReplicaVerbs {
                     in -> new Command.Bulk(in.entries()),
                     (bulk, out) -> out.entries(bulk.entries()));
 
+    static final VerbRow<WatchCommand> WATCH =
+            new VerbRow<>(
+                    WatchCommand.class,
+                    Effect.REPEATABLE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "WATCH <node> <count> <entries>",
+                    in -> new WatchCommand(in.integer(), in.entries()),
+                    (watch, out) -> out.number(watch.node()).entries(watch.entries()));
+
     private ReplicaVerbs() {}
 }

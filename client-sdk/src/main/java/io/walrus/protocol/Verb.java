@@ -448,7 +448,8 @@ public enum Verb {
             ReplyForm.OK,
             "UPGRADE <level>",
             in -> new Command.Upgrade(in.integer()),
-            (upgrade, out) -> out.number(upgrade.level()));
+            (upgrade, out) -> out.number(upgrade.level())),
+    WATCH(ReplicaVerbs.WATCH);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -6,6 +6,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.WatchCommand;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -33,6 +34,8 @@ public final class SessionlessRequests {
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk, (one, reply) -> router.ask(one, isPeer, () -> true, reply), answer);
+        } else if (command instanceof WatchCommand watch) {
+            answer.accept(router.watch(watch));
         } else if (command instanceof LossCommand loss) {
             router.losses().answer(loss, answer);
         } else if (command instanceof BackupCommand backup

@@ -11,6 +11,7 @@ import io.walrus.node.storage.AppendPipeline;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
@@ -21,6 +22,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the appends of one topic to the leader of its open segment, in order, and keeps them while
@@ -70,7 +72,11 @@ final class AppendQueue {
 
     private final Routing routing;
     private final LongSupplier clockNanos;
-    private final Runnable somethingWaits;
+    private final Waiters waiters;
+    private final String topic;
+
+    /** Null while no append waits. */
+    private Waiters.@Nullable Waiter waiter;
 
     /** By number, so that a refused append comes back to its place. */
     private final NavigableMap<Long, PendingAppend> waiting = new TreeMap<>();
@@ -98,14 +104,11 @@ final class AppendQueue {
 
     private boolean closed;
 
-    /**
-     * @param somethingWaits called whenever an append begins to wait for {@link #flush}, or still
-     *     waits after it
-     */
-    AppendQueue(Routing routing, LongSupplier clockNanos, Runnable somethingWaits) {
+    AppendQueue(String topic, Routing routing, Waiters waiters, LongSupplier clockNanos) {
         this.routing = routing;
         this.clockNanos = clockNanos;
-        this.somethingWaits = somethingWaits;
+        this.waiters = waiters;
+        this.topic = topic;
         this.movingUntilNanos = clockNanos.getAsLong();
     }
 
@@ -118,9 +121,7 @@ final class AppendQueue {
             if (closed) {
                 return false;
             }
-            // Only Kafka's batches need an offset. Their producers have many in flight, and one
-            // without idempotence would resend an expired batch after the later ones.
-            long patienceNanos = request.needsOffset() ? deadlineNanos - clockNanos.getAsLong() : 0;
+            long patienceNanos = request.isPatient() ? deadlineNanos - clockNanos.getAsLong() : 0;
             var append =
                     new PendingAppend(submitted++, request, deadlineNanos, patienceNanos, listener);
             if (waiting.isEmpty()) {
@@ -139,13 +140,30 @@ final class AppendQueue {
         return closed;
     }
 
-    synchronized boolean hasWaiting() {
-        return !waiting.isEmpty();
-    }
-
     private void keep(PendingAppend append) {
         waiting.put(append.number(), append);
-        somethingWaits.run();
+        if (waiter == null) {
+            waiter = waiters.add(this::retry).on(Waiters.Event.LEADER, topic, this::flush);
+            waiter.retrySoon();
+        }
+    }
+
+    /** Covers lost messages, late leases and deadlines, for as long as any append waits. */
+    private void retry() {
+        flush();
+        expire();
+        synchronized (this) {
+            if (waiter != null) {
+                waiter.retrySoon();
+            }
+        }
+    }
+
+    private void stopWaitingIfEmpty() {
+        if (waiter != null && waiting.isEmpty()) {
+            waiter.cancel();
+            waiter = null;
+        }
     }
 
     /** Tries the waiting appends again, in order; called when the view or a writer has changed. */
@@ -164,6 +182,7 @@ final class AppendQueue {
                     keep(append);
                 }
             }
+            stopWaitingIfEmpty();
         }
         then.forEach(Runnable::run);
     }
@@ -181,6 +200,7 @@ final class AppendQueue {
                     .filter(append -> !isMoving || append.patienceNanos() <= 0)
                     .forEach(late::add);
             late.forEach(append -> waiting.remove(append.number()));
+            stopWaitingIfEmpty();
         }
         late.forEach(append -> append.fail(NoLeaderFailure.of(append.request(), routing.route())));
     }

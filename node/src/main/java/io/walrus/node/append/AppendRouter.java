@@ -24,6 +24,7 @@ import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import io.walrus.node.upgrade.Upgrades;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -46,6 +48,7 @@ public final class AppendRouter {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final PeerLinks peers;
+    private final Waiters waiters;
     private final LongSupplier clockNanos;
     private final Upgrades.Demand recordsLevel;
     private final ProducerHandovers handovers;
@@ -64,14 +67,20 @@ public final class AppendRouter {
             MetadataService metadata,
             SegmentStore store,
             PeerLinks peers,
+            Waiters waiters,
             LongSupplier clockNanos) {
+        this.waiters = waiters;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
         this.clockNanos = clockNanos;
         this.recordsLevel =
-                new Upgrades.Demand(metadata, FeatureLevel.RECORDS, clockNanos, this::flush);
+                new Upgrades.Demand(
+                        metadata,
+                        FeatureLevel.RECORDS,
+                        clockNanos,
+                        () -> waiters.signalAll(Waiters.Event.LEADER));
         this.handovers =
                 new ProducerHandovers(
                         self.nodeId(),
@@ -84,9 +93,11 @@ public final class AppendRouter {
                             ticker.request();
                             flush(topic);
                         });
-        this.fromClients = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
-        this.fromNodes = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
-        this.forOneSegment = new AppendQueues(TopicRouting::new, clockNanos, ticker::request);
+        Function<String, AppendQueue> newQueue =
+                topic -> new AppendQueue(topic, new TopicRouting(topic), waiters, clockNanos);
+        this.fromClients = new AppendQueues(newQueue);
+        this.fromNodes = new AppendQueues(newQueue);
+        this.forOneSegment = new AppendQueues(newQueue);
         this.all = List.of(fromNodes, fromClients, forOneSegment);
         store.disk().onChange(hangTicker::request);
     }
@@ -160,25 +171,15 @@ public final class AppendRouter {
         return hangs;
     }
 
-    /** Tries again what waits for a leader. */
-    public void flush() {
-        all.forEach(AppendQueues::flush);
+    private void flush(String topic) {
+        waiters.signal(Waiters.Event.LEADER, topic);
     }
 
-    /** Tries again what waits for the leader of that topic. */
-    public void flush(String topic) {
-        all.forEach(queues -> queues.flush(topic));
-    }
-
-    /** Retries the appends of the changed topics, and forgets the queues of deleted ones. */
+    /** Forgets the queues of deleted topics. */
     public void onChange(ViewChange change) {
         if (change.topics().isPresent()) {
-            for (String topic : change.topics().get()) {
-                flush(topic);
-                forgetIfOver(topic);
-            }
+            change.topics().get().forEach(this::forgetIfOver);
         } else {
-            flush();
             all.forEach(queues -> queues.topics().forEach(this::forgetIfOver));
         }
     }
@@ -200,21 +201,13 @@ public final class AppendRouter {
         return handovers.saveBefore(topic, before);
     }
 
-    /** Whether appends are waiting for the topic's leader or writer. */
-    public boolean isAwaited(String topic) {
-        return all.stream().anyMatch(queues -> queues.hasWaiting(topic));
-    }
-
-    /** Retries waiting appends and failed work, and refuses what has waited past its deadline. */
+    /** Retries failed handovers, and forgets the queues of deleted topics once they are unused. */
     public Ticker ticker() {
         return ticker;
     }
 
     private boolean tick() {
         boolean isPending = handovers.retryUnread();
-        for (AppendQueues queues : all) {
-            isPending |= queues.tick();
-        }
         PendingSets.takeAll(deleted).forEach(this::forgetIfOver);
         return isPending;
     }

@@ -21,6 +21,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.WatchCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -288,6 +289,7 @@ final class RequestDispatcher {
                             .onSuccess(answer::accept);
             case FACTOR -> router.setReplicas((Command.Factor) command, answer);
             case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
+            case WATCH -> answer.accept(router.watch((WatchCommand) command));
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
             case CATALOG, RESTORE, LOAD -> router.backup((BackupCommand) command, isPeer, answer);
             case MISSING, GIVEUP -> router.losses().answer((LossCommand) command, answer);

@@ -1,6 +1,5 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -40,6 +39,7 @@ import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.wait.Waiters;
+import io.walrus.node.wait.Watches;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -71,7 +71,7 @@ public final class DataPlaneWiring {
     private final Router router;
     private final RecordReads recordReads;
     private final Waiters waiters;
-    private final LeaderWatches watches;
+    private final Watches watches;
     private final Maintenance maintenance;
 
     /** Creates a data plane that has no zone and does not rebalance. */
@@ -123,7 +123,7 @@ public final class DataPlaneWiring {
         this.waiters = new Waiters(scheduler);
         LongSupplier clockNanos = scheduler::nanoTime;
 
-        var appends = new AppendRouter(self, metadata, store, peers, clockNanos);
+        var appends = new AppendRouter(self, metadata, store, peers, waiters, clockNanos);
         var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
         this.router = new Router(metadata, appends, changes, this::handlers, options, scheduler);
 
@@ -185,27 +185,27 @@ public final class DataPlaneWiring {
                         self, metadata, sizes, readers, rollover, removal, survey, scheduler);
 
         this.watches =
-                new LeaderWatches(
-                        (node, wait) ->
-                                metadata.view()
-                                        .node(node)
-                                        .map(leader -> peers.waitAt(leader, wait))
-                                        .orElse(Future.succeededFuture(false))
-                                        // The end of a watch starts the next one, which may fail at
-                                        // once too.
-                                        .recover(
-                                                failure ->
-                                                        Future.fromCompletionStage(
-                                                                        scheduler.delay(
-                                                                                options
-                                                                                        .leaseSyncMillis()))
-                                                                .map(false)),
-                        this::wake);
+                new Watches(
+                        self.nodeId(),
+                        metadata,
+                        peers,
+                        scheduler,
+                        waiters,
+                        (wait, ended) -> handlers().longPolls().serveWatch(wait, ended));
         this.recordReads = new RecordReads(self, metadata, store, reads, cursors);
-        var groupWatches = new GroupWatches(self.nodeId(), metadata, peers, groups, clockNanos);
         var longPolls =
                 new LongPolls(
-                        self, metadata, store, peers, cursors, watches, groupWatches, clockNanos);
+                        self,
+                        metadata,
+                        store,
+                        peers,
+                        cursors,
+                        rollover,
+                        groups,
+                        router.outcomes(),
+                        waiters,
+                        watches,
+                        scheduler);
         this.handlers =
                 new RequestHandlers(
                         self,
@@ -227,8 +227,6 @@ public final class DataPlaneWiring {
                         new ReplyMemory(memory),
                         clockNanos);
 
-        handlers.longTakes().watchWith(groupWatches);
-
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
         var reconciler = new SegmentReconciler(self, store, rollover, replication, clockNanos);
@@ -240,9 +238,7 @@ public final class DataPlaneWiring {
                         rollover,
                         replication,
                         reconciler,
-                        topic ->
-                                appends.isAwaited(topic)
-                                        || waiters.isAwaited(Waiters.Event.LEADER, topic)));
+                        topic -> waiters.isAwaited(Waiters.Event.LEADER, topic)));
         this.maintenance =
                 new Maintenance(
                         metadata,
@@ -262,20 +258,13 @@ public final class DataPlaneWiring {
                                 new CursorRepair(
                                         metadata, store.replicas().cursors(), groupNode::ask),
                                 rebalancer),
-                        new Maintenance.Requests(
-                                appends,
-                                handlers,
-                                longPolls,
-                                waiters,
-                                cursors,
-                                groups,
-                                coordinators));
+                        new Maintenance.Requests(appends, waiters, cursors, groups, coordinators));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.agreedCount(this::countOf);
         store.whenAcked(
                 topic -> {
-                    wake(topic.name());
+                    waiters.signal(Waiters.Event.ENTRIES, topic.name());
                     retention.onAppended(topic.name());
                 });
     }
@@ -292,7 +281,7 @@ public final class DataPlaneWiring {
         return waiters;
     }
 
-    public LeaderWatches watches() {
+    public Watches watches() {
         return watches;
     }
 
@@ -390,11 +379,6 @@ public final class DataPlaneWiring {
     /** Whether a segment that this node holds has no readable entries. */
     public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
         return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
-    }
-
-    private void wake(String topic) {
-        handlers.wake(topic);
-        waiters.signal(Waiters.Event.ENTRIES, topic);
     }
 
     private RequestHandlers handlers() {

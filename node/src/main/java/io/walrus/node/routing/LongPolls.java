@@ -1,6 +1,8 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -12,39 +14,41 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Ticker;
+import io.walrus.node.wait.Waiters;
+import io.walrus.node.wait.Waiters.Event;
+import io.walrus.node.wait.Watches;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * WAIT requests, which are answered once there is an entry at a position.
+ * WAIT and WAITANY requests, which are answered once any of their places has an entry.
  *
- * <p>A position is checked when entries of its topic are acknowledged here, when the topic's
- * metadata changes, and when a watch of {@link LeaderWatches} ends. It is checked at each tick only
- * while none of these would report an entry. Another node is asked with a WAIT of no duration, so
- * that it blocks no other replies there.
+ * <p>A place is checked when the request arrives, when {@link Waiters} wakes it, and at the
+ * time-out. Another node is asked with a WAIT of no duration, so that it blocks no other replies
+ * there, and is then {@linkplain Watches watched}.
  *
  * <p>Only the holder of the lease knows that nothing has arrived. If it cannot be asked at the
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
@@ -52,33 +56,26 @@ import java.util.function.LongSupplier;
  */
 final class LongPolls {
 
-    private static final int POLLS_MAX = 20_000;
+    private static final int PLACES_MAX = 20_000;
 
     /** How long a WAIT outlasts its time-out if that falls into a rollover or a failover. */
     private static final long LEADER_NANOS = 3_000_000_000L;
 
-    /** The longest time for which a waiting request outlasts its connection. */
-    static final long DISCONNECT_CHECK_NANOS = 1_000_000_000L;
-
-    /** The longest time between two checks, which covers a shared cursor that has moved back. */
-    private static final long REST_NANOS_MAX = 5_000_000_000L;
-
-    private static final Comparator<LongPoll> OLDEST_FIRST =
-            Comparator.comparingLong(poll -> poll.number);
+    /** A shared cursor moves back without a signal if its position could not be stored. */
+    private static final long CURSOR_CHECK_NANOS = 5_000_000_000L;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final PeerLinks peers;
     private final SharedCursors cursors;
-    private final LeaderWatches watches;
-    private final GroupWatches groupWatches;
-    private final Ticker ticker = new Ticker(this::tick);
-    private final LongSupplier clockNanos;
-    private final Map<String, Set<LongPoll>> pollsByTopic = new ConcurrentHashMap<>();
-    private volatile boolean closed;
-    private final AtomicInteger count = new AtomicInteger();
-    private final AtomicLong numbers = new AtomicLong();
+    private final Rollover rollover;
+    private final Groups groups;
+    private final FailingRequests outcomes;
+    private final Waiters waiters;
+    private final Watches watches;
+    private final Scheduler clock;
+    private final AtomicInteger placeCount = new AtomicInteger();
 
     LongPolls(
             LeaseHolder self,
@@ -86,137 +83,177 @@ final class LongPolls {
             SegmentStore store,
             PeerLinks peers,
             SharedCursors cursors,
-            LeaderWatches watches,
-            GroupWatches groupWatches,
-            LongSupplier clockNanos) {
-        this.groupWatches = groupWatches;
+            Rollover rollover,
+            Groups groups,
+            FailingRequests outcomes,
+            Waiters waiters,
+            Watches watches,
+            Scheduler clock) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
         this.cursors = cursors;
+        this.rollover = rollover;
+        this.groups = groups;
+        this.outcomes = outcomes;
+        this.waiters = waiters;
         this.watches = watches;
-        this.clockNanos = clockNanos;
+        this.clock = clock;
     }
 
-    /** Replies OK once there is an entry, EMPTY at the time-out. */
+    /** Answers a WAIT in one partition: OK once there is an entry, EMPTY at the time-out. */
     void add(TopicMetadata topic, Command.Wait wait, RoutedRequest request) {
-        if (GroupWatches.isWatch(wait, request)) {
-            groupWatches.answer(wait, request);
+        if (request.isForwarded() && isForWork(wait)) {
+            awaitWork(wait, request.answer());
             return;
         }
-        if (count.incrementAndGet() > POLLS_MAX) {
-            count.decrementAndGet();
-            request.answer()
-                    .accept(
-                            new Reply.Err(
-                                    ErrorCode.BUSY,
-                                    "this node has reached its limit of "
-                                            + POLLS_MAX
-                                            + " waiting requests; try again later"));
+        var poll = pollOf(request, LongPolls::firstOf);
+        poll.add(topic, wait, reply -> {});
+        startWithinLimit(poll);
+    }
+
+    /**
+     * Answers a WAITANY, or a WAIT at the shared cursors, in the partitions of a whole topic. The
+     * WAIT also ends when the topic grows, since it would miss the entries of new partitions.
+     */
+    void addAny(List<TopicMetadata> partitions, RoutedRequest request) {
+        if (request.command() instanceof RecordCommand.WaitAny any) {
+            addAny(partitions, any, request);
             return;
         }
-        var poll = new LongPoll(topic.id(), wait, request, clockNanos.getAsLong());
-        pollsByTopic.compute(
-                wait.topic(),
-                (name, polls) -> {
-                    Set<LongPoll> all =
-                            polls == null ? new ConcurrentSkipListSet<>(OLDEST_FIRST) : polls;
-                    all.add(poll);
-                    return all;
-                });
-        poll.look();
-    }
-
-    /** The topic has new entries, or its metadata has changed. */
-    void lookAgain(String topic) {
-        Set<LongPoll> polls = pollsByTopic.get(topic);
-        if (polls != null) {
-            polls.forEach(LongPoll::look);
+        int millis = request.command().waitMillis();
+        BooleanSupplier hasGrown =
+                () ->
+                        metadata.view()
+                                .topic(request.command().topic())
+                                .filter(now -> now.partitions() > partitions.size())
+                                .isPresent();
+        var poll =
+                pollOf(
+                        request,
+                        found ->
+                                found.isEmpty() && hasGrown.getAsBoolean()
+                                        ? Reply.ok()
+                                        : firstOf(found));
+        poll.endsWhen(hasGrown);
+        for (TopicMetadata partition : partitions) {
+            addPartition(poll, partition, new Command.Wait(partition.name(), 0, 0, millis));
         }
+        startWithinLimit(poll);
     }
 
-    /** Runs while a request has to be polled, and at the deadlines of the others. */
-    Ticker ticker() {
-        return ticker;
-    }
-
-    /** A check that leaves a request unanswered asks for the next tick itself. */
-    private boolean tick() {
-        long now = clockNanos.getAsLong();
-        long nanos = DISCONNECT_CHECK_NANOS;
-        for (Set<LongPoll> polls : pollsByTopic.values()) {
-            for (LongPoll poll : polls) {
-                long left = poll.nextCheckNanos - now;
-                if (left <= 0 || poll.request.isAbandoned()) {
-                    poll.look();
-                } else {
-                    nanos = Math.min(nanos, left);
-                }
+    /** A partition whose check has failed counts as ready, because reading it reports the error. */
+    private void addAny(
+            List<TopicMetadata> partitions, RecordCommand.WaitAny any, RoutedRequest request) {
+        var poll = pollOf(request, LongPolls::indexesOf);
+        for (int i = 0; i < any.entries().size(); i++) {
+            int index = any.partition(i);
+            if (index < 0 || index >= partitions.size()) {
+                request.answer().accept(Reply.Err.unknownTopic(any.topic() + "@" + index));
+                return;
             }
+            TopicMetadata partition = partitions.get(index);
+            addPartition(poll, partition, any.waitAt(i, partition.name()));
         }
-        if (!pollsByTopic.isEmpty()) {
-            ticker.requestAfter(TimeUnit.NANOSECONDS.toMillis(nanos) + 1);
+        startWithinLimit(poll);
+    }
+
+    /** Does for a partition what the router does for a request that names it. */
+    private void addPartition(LongPoll poll, TopicMetadata partition, Command.Wait wait) {
+        rollover.hurry(partition.name());
+        poll.add(partition, wait, outcomes.watch(wait, reply -> {}));
+    }
+
+    /** The reply to a WAITANY that names a single partition. */
+    static Reply refusal(RecordCommand.WaitAny any) {
+        return new Reply.Err(
+                ErrorCode.BAD_REQUEST,
+                "WAITANY must name a topic with several partitions, got "
+                        + any.topic()
+                        + "; use WAIT for a single partition");
+    }
+
+    /** Runs a watch, which ends as soon as this node cannot tell that nothing has arrived. */
+    Runnable serveWatch(Command.Wait wait, Consumer<Reply> ended) {
+        Optional<TopicMetadata> topic = metadata.view().topic(wait.topic());
+        if (topic.isEmpty()) {
+            ended.accept(Reply.Err.unknownTopic(wait.topic()));
+        } else if (isForWork(wait)) {
+            awaitWork(wait, ended);
+        } else {
+            var request = new RoutedRequest(wait, true, clock.nanoTime(), () -> true, ended);
+            var poll = new LongPoll(request, request.deadlineNanos(), LongPolls::firstOf);
+            poll.add(topic.get(), wait, reply -> {});
+            poll.start(() -> {});
+            return poll.waiter::cancel;
         }
-        return false;
+        return () -> {};
     }
 
-    /** The metadata of any topic may have changed. */
-    void lookAgain() {
-        pollsByTopic.values().forEach(polls -> polls.forEach(LongPoll::look));
+    private static boolean isForWork(Command.Wait wait) {
+        return wait.segment() == Watches.GROUP_SEGMENT && GroupTopic.isOne(wait.topic());
     }
 
-    /** Ends all polls; later ones end at once. */
-    void close() {
-        closed = true;
-        lookAgain();
-    }
-
-    private void remove(LongPoll poll) {
-        count.decrementAndGet();
-        pollsByTopic.computeIfPresent(
-                poll.wait.topic(),
-                (topic, polls) -> {
-                    polls.remove(poll);
-                    return polls.isEmpty() ? null : polls;
-                });
-    }
-
-    /**
-     * OK if there is an entry, EMPTY if there is none yet, {@code NO_LEADER} if that is not known.
-     */
-    private CompletionStage<Reply> answerTo(LongPoll poll) {
-        Command.Wait wait = poll.wait;
-        if (closed) {
-            return done(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"));
+    /** Always replies OK, from which an older node learns that it need not poll this one. */
+    private void awaitWork(Command.Wait wait, Consumer<Reply> answer) {
+        if (wait.timeoutMillis() == 0) {
+            answer.accept(Reply.ok());
+        } else {
+            groups.awaitWork(wait.topic(), wait.timeoutMillis())
+                    .thenRun(() -> answer.accept(Reply.ok()));
         }
-        Optional<TopicMetadata> known =
-                new StoredTopic(wait.topic(), poll.topicId).knownIn(metadata.view());
-        if (known.isEmpty()) {
-            return done(Reply.Err.unknownTopic(wait.topic()));
-        }
-        TopicMetadata topic = known.get();
-        return wait.isAtSharedCursor()
-                ? atSharedCursor(topic, wait, poll)
-                : atPlace(topic, wait, poll);
     }
 
-    private CompletionStage<Reply> atSharedCursor(
-            TopicMetadata topic, Command.Wait wait, LongPoll poll) {
-        int leader = topic.lastSegment().leaderNode();
-        if (leader != self.nodeId()) {
-            return elsewhere(topic, leader, wait, poll);
-        }
-        var found = new CompletableFuture<Reply>();
-        cursors.of(StoredTopic.of(topic)).read(SharedCursor.Read.peek(new Look(found)));
-        return found;
+    private LongPoll pollOf(RoutedRequest request, Function<List<Found>, Reply> wording) {
+        long now = clock.nanoTime();
+        long nanos = TimeUnit.MILLISECONDS.toNanos(request.command().waitMillis());
+        long leaderNanos =
+                request.isForwarded()
+                        ? nanos
+                        : Math.max(request.deadlineNanos() - now, nanos + LEADER_NANOS);
+        return new LongPoll(request, now + leaderNanos, wording);
     }
 
-    /**
-     * Checks whether GET would return an entry now. It does not wait, since the next tick checks
-     * again.
-     */
-    private record Look(CompletableFuture<Reply> found) implements SharedCursor.Reader {
+    private void startWithinLimit(LongPoll poll) {
+        int places = poll.places.size();
+        if (placeCount.addAndGet(places) <= PLACES_MAX) {
+            poll.start(() -> placeCount.addAndGet(-places));
+            return;
+        }
+        placeCount.addAndGet(-places);
+        poll.request
+                .answer()
+                .accept(
+                        new Reply.Err(
+                                ErrorCode.BUSY,
+                                "this node has reached its limit of %d waiting requests; try again later"
+                                        .formatted(PLACES_MAX)));
+    }
+
+    /** The reply of a partition that has an entry or an error. */
+    private record Found(int partition, Reply reply) {}
+
+    private static Reply firstOf(List<Found> found) {
+        return found.isEmpty() ? Reply.empty() : found.get(0).reply();
+    }
+
+    private static Reply indexesOf(List<Found> found) {
+        List<Integer> indexes = found.stream().map(Found::partition).distinct().sorted().toList();
+        return new Reply.Json(new JsonArray(indexes).encode());
+    }
+
+    private static CompletionStage<Reply> done(Reply reply) {
+        return CompletableFuture.completedFuture(reply);
+    }
+
+    private static Reply unknown(String why) {
+        return new Reply.Err(
+                ErrorCode.NO_LEADER, "cannot determine whether there is a new entry: " + why);
+    }
+
+    /** Checks whether GET would return an entry now. It does not wait for a frozen cursor. */
+    private record Peek(CompletableFuture<Reply> found) implements SharedCursor.Reader {
 
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
@@ -233,161 +270,249 @@ final class LongPolls {
         }
     }
 
-    private CompletionStage<Reply> atPlace(TopicMetadata topic, Command.Wait wait, LongPoll poll) {
-        if (topic.isRemoved(wait.segment())) {
-            return done(Reply.ok());
-        }
-        Optional<SegmentMetadata> known = topic.segment(wait.segment());
-        if (known.isEmpty()) {
-            // A later segment has no entries for as long as the last one is open.
-            return atEndOf(
-                            topic,
-                            topic.lastSegment(),
-                            new Command.Wait(
-                                    topic.name(), topic.lastSegment().number(), Long.MAX_VALUE, 0),
-                            poll)
-                    .thenApply(
-                            reply ->
-                                    reply instanceof Reply.Ok
-                                            ? unknown(
-                                                    "this node has not seen the topic's latest segment yet")
-                                            : reply);
-        }
-        SegmentMetadata segment = known.get();
-        if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
-            return done(SegmentReader.lost(new SegmentId(topic.name(), wait.segment()), segment));
-        }
-        return segment.state() == SegmentState.SEALED
-                ? done(Reply.ok())
-                : atEndOf(topic, segment, wait, poll);
-    }
-
-    private CompletionStage<Reply> atEndOf(
-            TopicMetadata topic, SegmentMetadata segment, Command.Wait wait, LongPoll poll) {
-        if (segment.leaderNode() != self.nodeId()) {
-            return elsewhere(topic, segment.leaderNode(), wait, poll);
-        }
-        StoredSegment held = StoredSegment.of(topic, segment.number());
-        if (wait.offset() < store.readableCount(held)) {
-            return done(Reply.ok());
-        }
-        return done(
-                store.isTopicEnd(held, segment.epoch())
-                        ? Reply.empty()
-                        : unknown(
-                                "node %d does not hold the lease of %s"
-                                        .formatted(self.nodeId(), held)));
-    }
-
-    /** If the other node cannot tell, the next tick asks again. */
-    private CompletionStage<Reply> elsewhere(
-            TopicMetadata topic, int nodeId, Command.Wait wait, LongPoll poll) {
-        Optional<NodeMetadata> node = metadata.view().node(nodeId);
-        if (poll.request.isForwarded() || node.isEmpty()) {
-            return done(unknown("node " + nodeId + " leads the topic"));
-        }
-        var once = new Command.Wait(wait.topic(), wait.segment(), wait.offset(), 0);
-        return peers.askBriefly(node.get(), new PinnedCommand(topic.id(), 0, once))
-                .map(
-                        reply -> {
-                            poll.isUnwatched =
-                                    !(reply instanceof Reply.Empty
-                                            && wait.timeoutMillis() > 0
-                                            && watches.watch(
-                                                    nodeId,
-                                                    wait.topic(),
-                                                    wait.segment(),
-                                                    wait.offset(),
-                                                    poll.watchesMax()));
-                            return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
-                                    ? unknown(err.message())
-                                    : reply;
-                        })
-                .toCompletionStage();
-    }
-
-    private static CompletionStage<Reply> done(Reply reply) {
-        return CompletableFuture.completedFuture(reply);
-    }
-
-    private static Reply unknown(String why) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER, "cannot determine whether there is a new entry: " + why);
-    }
-
-    /** One WAIT. */
+    /** One request. The lock guards what its places have found. */
     private final class LongPoll {
-        private final long number = numbers.getAndIncrement();
-        private final long topicId;
-        private final Command.Wait wait;
         private final RoutedRequest request;
         private final long deadlineNanos;
 
         /** When it stops waiting for a node that can answer. */
         private final long leaderDeadlineNanos;
 
-        private final SerialTask looks = new SerialTask(this::lookNow);
-        private final AtomicBoolean answered = new AtomicBoolean();
+        private final Function<List<Found>, Reply> wording;
+        private final Waiters.Waiter waiter = waiters.add(this::wake);
+        private final List<Place> places = new ArrayList<>();
+        private final List<Found> found = new ArrayList<>();
+        private BooleanSupplier isOver = () -> false;
+        private int settled;
 
-        /** Whether the last check asked another node, which will not report a new entry. */
-        private volatile boolean isUnwatched;
+        /**
+         * Null until each place has had its first check, so that the reply names all ready ones.
+         */
+        private @Nullable Runnable whenEnded;
 
-        private volatile long nextCheckNanos;
-
-        LongPoll(long topicId, Command.Wait wait, RoutedRequest request, long nowNanos) {
-            this.topicId = topicId;
-            this.wait = wait;
+        LongPoll(
+                RoutedRequest request,
+                long leaderDeadlineNanos,
+                Function<List<Found>, Reply> wording) {
             this.request = request;
-            long waitNanos = wait.timeoutMillis() * 1_000_000L;
-            this.deadlineNanos = nowNanos + waitNanos;
-            this.nextCheckNanos = nowNanos;
-            this.leaderDeadlineNanos =
-                    request.isForwarded()
-                            ? deadlineNanos
-                            : Math.max(request.deadlineNanos() - nowNanos, waitNanos + LEADER_NANOS)
-                                    + nowNanos;
+            this.deadlineNanos =
+                    clock.nanoTime()
+                            + TimeUnit.MILLISECONDS.toNanos(request.command().waitMillis());
+            this.leaderDeadlineNanos = leaderDeadlineNanos;
+            this.wording = wording;
         }
 
-        /** The idle partitions of a WAITANY leave half of the watches to other consumers. */
-        int watchesMax() {
-            return request.isConnected() instanceof AnyPartitionWait
-                    ? LeaderWatches.WATCHES_MAX / 2
-                    : LeaderWatches.WATCHES_MAX;
+        void add(TopicMetadata partition, Command.Wait wait, Consumer<Reply> outcome) {
+            places.add(new Place(this, partition, wait, outcome));
         }
 
-        void look() {
-            if (request.isAbandoned()) {
-                answer(Reply.empty());
-            } else {
-                looks.request();
+        void endsWhen(BooleanSupplier condition) {
+            isOver = condition;
+        }
+
+        void start(Runnable ended) {
+            for (Place place : places) {
+                waiter.on(Event.ENTRIES, place.wait.topic(), place::check);
+                place.check();
+                if (place.wait.isAtSharedCursor() && hasFound()) {
+                    break;
+                }
+            }
+            synchronized (this) {
+                whenEnded = ended;
+            }
+            answerIfDone();
+            waiter.whenAbandoned(this::isAbandoned);
+            setTimer();
+        }
+
+        private synchronized boolean hasFound() {
+            return !found.isEmpty();
+        }
+
+        private void setTimer() {
+            long next = clock.nanoTime() + CURSOR_CHECK_NANOS;
+            boolean isAtCursor = places.get(0).wait.isAtSharedCursor();
+            waiter.at(isAtCursor && next - deadlineNanos < 0 ? next : deadlineNanos);
+        }
+
+        private void wake() {
+            boolean isLate = clock.nanoTime() - deadlineNanos >= 0;
+            boolean checksAll = isLate || isAbandoned();
+            if (!isLate) {
+                setTimer();
+            }
+            for (Place place : places) {
+                if (checksAll || place.hasNoSignal) {
+                    place.check();
+                }
             }
         }
 
-        private CompletionStage<?> lookNow() {
-            isUnwatched = false;
-            return answered.get()
+        private boolean isAbandoned() {
+            return !request.isConnected().getAsBoolean() || isOver.getAsBoolean();
+        }
+
+        private void settle(int partition, Reply reply) {
+            synchronized (this) {
+                settled++;
+                if (!(reply instanceof Reply.Empty)) {
+                    found.add(new Found(partition, reply));
+                }
+            }
+            answerIfDone();
+        }
+
+        private void answerIfDone() {
+            boolean isAbandoned = isAbandoned();
+            Runnable ended;
+            List<Found> ready;
+            synchronized (this) {
+                ended = whenEnded;
+                if (ended == null || (found.isEmpty() && settled < places.size() && !isAbandoned)) {
+                    return;
+                }
+                ready = List.copyOf(found);
+            }
+            if (waiter.cancel()) {
+                ended.run();
+                request.answer().accept(wording.apply(ready));
+            }
+        }
+    }
+
+    /** What a request waits for in one partition. Its checks never overlap. */
+    private final class Place {
+        private final LongPoll poll;
+        private final StoredTopic partition;
+        private final int index;
+        private final Command.Wait wait;
+        private final Consumer<Reply> outcome;
+        private final SerialTask checks = new SerialTask(this::checkNow);
+        private boolean isSettled;
+
+        /** Whether the result of the latest check can change without a signal. */
+        private volatile boolean hasNoSignal;
+
+        Place(LongPoll poll, TopicMetadata partition, Command.Wait wait, Consumer<Reply> outcome) {
+            this.poll = poll;
+            this.partition = StoredTopic.of(partition);
+            this.index = partition.partition();
+            this.wait = wait;
+            this.outcome = outcome;
+        }
+
+        void check() {
+            if (poll.isAbandoned()) {
+                poll.answerIfDone();
+            } else {
+                checks.request();
+            }
+        }
+
+        private CompletionStage<?> checkNow() {
+            hasNoSignal = false;
+            return isSettled || poll.waiter.isCancelled()
                     ? CompletableFuture.completedStage(null)
-                    : answerTo(this).exceptionally(Refusals::of).thenAccept(this::found);
+                    : look().exceptionally(Refusals::of).thenAccept(this::onResult);
         }
 
-        private void found(Reply reply) {
+        private void onResult(Reply reply) {
             boolean isUnknown = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_LEADER;
-            long now = clockNanos.getAsLong();
-            long nanosLeft = (isUnknown ? leaderDeadlineNanos : deadlineNanos) - now;
-            if (nanosLeft <= 0 || !(isUnknown || reply instanceof Reply.Empty)) {
-                answer(reply);
-            } else {
-                nextCheckNanos =
-                        isUnknown || isUnwatched ? now : now + Math.min(nanosLeft, REST_NANOS_MAX);
-                ticker.request();
+            long deadline = isUnknown ? poll.leaderDeadlineNanos : poll.deadlineNanos;
+            if (clock.nanoTime() - deadline >= 0 || !(isUnknown || reply instanceof Reply.Empty)) {
+                isSettled = true;
+                outcome.accept(reply);
+                poll.settle(index, reply);
+            } else if (isUnknown) {
+                hasNoSignal = true;
+                poll.waiter.retrySoon();
             }
         }
 
-        private void answer(Reply reply) {
-            if (answered.compareAndSet(false, true)) {
-                remove(this);
-                request.answer().accept(reply);
+        /** OK if there is an entry, EMPTY if there is none yet, NO_LEADER if that is unknown. */
+        private CompletionStage<Reply> look() {
+            if (waiters.isStopping()) {
+                return done(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"));
             }
+            return partition
+                    .knownIn(metadata.view())
+                    .map(topic -> wait.isAtSharedCursor() ? atSharedCursor(topic) : atPlace(topic))
+                    .orElseGet(() -> done(Reply.Err.unknownTopic(wait.topic())));
+        }
+
+        private CompletionStage<Reply> atSharedCursor(TopicMetadata topic) {
+            int leader = topic.lastSegment().leaderNode();
+            if (leader != self.nodeId()) {
+                return elsewhere(leader, 0, 0);
+            }
+            hasNoSignal = true;
+            var found = new CompletableFuture<Reply>();
+            cursors.of(partition).read(SharedCursor.Read.peek(new Peek(found)));
+            return found;
+        }
+
+        private CompletionStage<Reply> atPlace(TopicMetadata topic) {
+            if (topic.isRemoved(wait.segment())) {
+                return done(Reply.ok());
+            }
+            Optional<SegmentMetadata> known = topic.segment(wait.segment());
+            if (known.isEmpty()) {
+                // A later segment has no entries for as long as the last one is open.
+                return atEndOf(topic, topic.lastSegment(), Long.MAX_VALUE)
+                        .thenApply(
+                                reply ->
+                                        reply instanceof Reply.Ok
+                                                ? unknown(
+                                                        "this node has not seen the topic's latest segment yet")
+                                                : reply);
+            }
+            SegmentMetadata segment = known.get();
+            if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
+                return done(
+                        SegmentReader.lost(new SegmentId(topic.name(), wait.segment()), segment));
+            }
+            return segment.state() == SegmentState.SEALED
+                    ? done(Reply.ok())
+                    : atEndOf(topic, segment, wait.offset());
+        }
+
+        private CompletionStage<Reply> atEndOf(
+                TopicMetadata topic, SegmentMetadata segment, long offset) {
+            if (segment.leaderNode() != self.nodeId()) {
+                return elsewhere(segment.leaderNode(), segment.number(), offset);
+            }
+            StoredSegment held = StoredSegment.of(topic, segment.number());
+            if (offset < store.readableCount(held)) {
+                return done(Reply.ok());
+            }
+            return done(
+                    store.isTopicEnd(held, segment.epoch())
+                            ? Reply.empty()
+                            : unknown(
+                                    "node %d does not hold the lease of %s"
+                                            .formatted(self.nodeId(), held)));
+        }
+
+        private CompletionStage<Reply> elsewhere(int nodeId, int segment, long offset) {
+            Optional<NodeMetadata> node = metadata.view().node(nodeId);
+            if (poll.request.isForwarded() || node.isEmpty()) {
+                return done(unknown("node " + nodeId + " leads the topic"));
+            }
+            var once = new Command.Wait(wait.topic(), segment, offset, 0);
+            return peers.askBriefly(node.get(), new PinnedCommand(partition.id(), 0, once))
+                    .map(
+                            reply -> {
+                                if (reply instanceof Reply.Empty
+                                        && clock.nanoTime() - poll.deadlineNanos < 0) {
+                                    watches.watch(nodeId, wait.topic(), segment, offset);
+                                }
+                                return reply instanceof Reply.Err err
+                                                && err.code() != ErrorCode.GONE
+                                        ? unknown(err.message())
+                                        : reply;
+                            })
+                    .toCompletionStage();
         }
     }
 }

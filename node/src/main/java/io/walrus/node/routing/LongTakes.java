@@ -1,59 +1,71 @@
 package io.walrus.node.routing;
 
-import io.walrus.node.task.Ticker;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.wait.Waiters;
+import io.walrus.node.wait.Waiters.Event;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * TAKE and TAKER requests that wait until their group has an entry.
  *
- * <p>They wait on the node that their client asked, so that they block nothing between nodes. The
- * first of each group asks the coordinator again when the topic has new entries here, when the
- * coordinator signals, and at each tick while there is no {@linkplain GroupWatches watch}; once it
- * gets some, the next one asks. A line is shared by all incarnations of a group, because each
- * request is routed with its own ids whenever it asks. Any thread; nothing blocks.
+ * <p>They wait in line on the node that their client asked, so that they block nothing between
+ * nodes. The first of a line asks the coordinator again whenever {@link Waiters} wakes the line;
+ * once it gets entries, the next one asks. A line is shared by all incarnations of a group, because
+ * each request is routed with its own ids whenever it asks. Any thread; nothing blocks.
  */
 final class LongTakes {
 
+    /** Sends a TAKE or TAKER to the coordinator, to be answered at once. */
+    @FunctionalInterface
+    interface Coordinator {
+        void ask(GroupCommand take, RoutedRequest request, Consumer<Reply> answer);
+    }
+
     private static final int WAITING_MAX = 20_000;
 
-    /** Starts the watches of idle lines. */
-    @FunctionalInterface
-    interface Watches {
-        /** Returns empty if the group has to be polled. */
-        Optional<TakeLine.Watch> watch(String topic, String group);
-    }
+    /** Only an answer of the coordinator that is this recent justifies EMPTY. */
+    private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private final TakeLine.Coordinator coordinator;
+    private final Coordinator coordinator;
+    private final Predicate<String> watch;
+    private final Waiters waiters;
     private final LongSupplier clockNanos;
 
-    /** Topic → group → who waits. Lines are added and removed within {@code compute}. */
-    private final Map<String, Map<String, TakeLine>> linesByTopic = new ConcurrentHashMap<>();
+    /** By the topic of the group's state. Lines are joined and removed within {@code compute}. */
+    private final Map<String, Line> lines = new ConcurrentHashMap<>();
 
     private final AtomicInteger count = new AtomicInteger();
-    private final Ticker ticker = new Ticker(this::tick);
-    private volatile Watches watches = (topic, group) -> Optional.empty();
-    private volatile boolean closed;
+    private final AtomicLong numbers = new AtomicLong();
 
-    LongTakes(TakeLine.Coordinator coordinator, LongSupplier clockNanos) {
+    /**
+     * @param watch watches the coordinator, given the topic of a group's state; returns false if
+     *     this node does not know that topic
+     */
+    LongTakes(
+            Coordinator coordinator,
+            Predicate<String> watch,
+            Waiters waiters,
+            LongSupplier clockNanos) {
         this.coordinator = coordinator;
+        this.watch = watch;
+        this.waiters = waiters;
         this.clockNanos = clockNanos;
-    }
-
-    void watchWith(Watches groupWatches) {
-        watches = groupWatches;
-    }
-
-    /** Runs while a line polls, and at the deadlines of the others. */
-    Ticker ticker() {
-        return ticker;
     }
 
     /** Replies with entries once there are some; at the time-out, with EMPTY or the last error. */
@@ -64,103 +76,239 @@ final class LongTakes {
                     .accept(
                             new Reply.Err(
                                     ErrorCode.BUSY,
-                                    "this node has reached its limit of "
-                                            + WAITING_MAX
-                                            + " waiting workers; try again later"));
+                                    "this node has reached its limit of %d waiting workers; try again later"
+                                            .formatted(WAITING_MAX)));
             return;
         }
-        long deadline = clockNanos.getAsLong() + take.waitMillis() * 1_000_000L;
-        var waiting =
-                new TakeLine.Waiting(
-                        take,
-                        request,
-                        () -> closed ? 0 : deadline - clockNanos.getAsLong(),
-                        count::decrementAndGet);
+        var worker = new Worker(take, request);
         // The first question does not queue: many workers get entries at the same time.
-        coordinator.ask(
-                waiting.withoutWaiting(),
-                waiting.request(),
+        worker.ask(
                 reply -> {
-                    if (!waiting.isAnswered(reply)) {
-                        queue(waiting, reply);
+                    if (!worker.isAnswered(reply)) {
+                        queue(worker, reply);
                     }
                 });
     }
 
-    private void queue(TakeLine.Waiting waiting, Reply reply) {
-        linesByTopic.compute(
-                waiting.take().topic(),
-                (topic, known) -> {
-                    Map<String, TakeLine> lines = known == null ? new ConcurrentHashMap<>() : known;
-                    lines.computeIfAbsent(
-                                    waiting.take().group(),
-                                    group -> new TakeLine(coordinator, ticker::request))
-                            .add(waiting, reply);
-                    return lines;
-                });
-        ticker.request();
+    private void queue(Worker worker, Reply reply) {
+        Line line =
+                lines.compute(
+                        worker.state,
+                        (state, known) -> {
+                            Line joined =
+                                    known == null ? new Line(worker.take.topic(), state) : known;
+                            joined.add(worker, reply);
+                            return joined;
+                        });
+        worker.waiter.at(worker.deadlineNanos).whenAbandoned(worker::isOver);
+        line.waiter.retrySoon();
     }
 
-    /** New entries of the topic can be read, or its metadata has changed. */
-    void lookAgain(String topic) {
-        Map<String, TakeLine> lines = linesByTopic.get(topic);
-        if (lines != null) {
-            lines.values().forEach(TakeLine::look);
-        }
-    }
-
-    /** A worker of the group has finished or given back entries, which may let others go on. */
-    void lookAgain(String topic, String group) {
-        TakeLine line = linesByTopic.getOrDefault(topic, Map.of()).get(group);
-        if (line != null) {
-            line.look();
-        }
-    }
-
-    /** The metadata has changed, so a group may have another coordinator. */
-    void onChange() {
-        if (!linesByTopic.isEmpty()) {
-            ticker.request();
-        }
-    }
-
-    /** Also forgets the groups for which no request waits. Returns whether any line polls. */
-    private boolean tick() {
-        long nanos = LongPolls.DISCONNECT_CHECK_NANOS;
-        for (String topic : linesByTopic.keySet()) {
-            for (Map.Entry<String, TakeLine> line :
-                    linesByTopic.getOrDefault(topic, Map.of()).entrySet()) {
-                nanos =
-                        Math.min(
-                                nanos,
-                                line.getValue().tick(() -> watches.watch(topic, line.getKey())));
-            }
-            linesByTopic.computeIfPresent(
-                    topic,
-                    (same, lines) -> {
-                        lines.values().removeIf(TakeLine::isIdle);
-                        return lines.isEmpty() ? null : lines;
-                    });
-        }
-        if (nanos > 0 && !linesByTopic.isEmpty()) {
-            ticker.requestAfter(TimeUnit.NANOSECONDS.toMillis(nanos) + 1);
-        }
-        return nanos <= 0 && !linesByTopic.isEmpty();
-    }
-
-    /** Whether workers wait for entries of the topic, or did since the last tick. */
-    boolean isWaitedFor(String topic) {
-        return linesByTopic.containsKey(topic);
-    }
-
-    /** How many groups are remembered. */
+    /** Returns the number of groups that have a line. */
     int groups() {
-        return linesByTopic.values().stream().mapToInt(Map::size).sum();
+        return lines.size();
     }
 
-    /** Ends all waiting; later requests are answered at once. */
-    void close() {
-        closed = true;
-        linesByTopic.keySet().forEach(this::lookAgain);
+    /** One request. */
+    private final class Worker {
+        private final long number = numbers.getAndIncrement();
+        private final GroupCommand.Take take;
+        private final RoutedRequest request;
+        private final String state;
+        private final long deadlineNanos;
+        private final Waiters.Waiter waiter = waiters.add(this::leave);
+
+        Worker(GroupCommand.Take take, RoutedRequest request) {
+            this.take = take;
+            this.request = request;
+            this.state = new GroupTopic(request.pin().foundTopicId(), take.group()).name();
+            this.deadlineNanos =
+                    clockNanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(take.waitMillis());
+        }
+
+        /** Asks with the verb that the client used. */
+        void ask(Consumer<Reply> answer) {
+            coordinator.ask(
+                    request.command() instanceof GroupCommand.TakeRecords
+                            ? new GroupCommand.TakeRecords(take.withoutWaiting())
+                            : take.withoutWaiting(),
+                    request,
+                    answer);
+        }
+
+        /** Passes on the reply, unless there is time to wait for a better one. */
+        boolean isAnswered(Reply reply) {
+            boolean isNothingYet =
+                    reply instanceof Reply.Empty
+                            || (reply instanceof Reply.Err err
+                                    && (err.code().mayRetry() || err.code().mayHaveHappened()));
+            if (isNothingYet && !isOver()) {
+                return false;
+            }
+            answer(reply);
+            return true;
+        }
+
+        void answer(Reply reply) {
+            waiter.cancel();
+            count.decrementAndGet();
+            request.answer().accept(reply);
+        }
+
+        boolean isOver() {
+            return clockNanos.getAsLong() - deadlineNanos >= 0
+                    || request.isAbandoned()
+                    || waiters.isStopping();
+        }
+
+        private void leave() {
+            Line line = lines.get(state);
+            if (!isOver()) {
+                waiter.at(deadlineNanos);
+            } else if (line != null) {
+                line.end(this);
+            }
+        }
+    }
+
+    /**
+     * The requests that wait for one group, of which one at a time asks the coordinator. The lock
+     * guards the queue and the latest reply.
+     *
+     * <p>A line watches the coordinator from the tick after an EMPTY. That spares a busy group a
+     * watch for each entry, since its own node notices most of them. It also paces a group whose
+     * coordinator has entries that it cannot hand out yet.
+     */
+    private final class Line {
+        private final String state;
+        private final Waiters.Waiter waiter = waiters.add(this::tick);
+        private final SerialTask asking = new SerialTask(this::askForFirst);
+        private final NavigableMap<Long, Worker> queue = new TreeMap<>();
+
+        /** EMPTY, or the error for requests whose time is up before it is their turn. */
+        private Reply latest = Reply.empty();
+
+        private long latestNanos;
+
+        Line(String topic, String state) {
+            this.state = state;
+            Runnable wake = this::wake;
+            waiter.on(Event.ENTRIES, topic, wake)
+                    .on(Event.WORK, state, wake)
+                    // Lets a follower see that workers wait for the entries that it stores.
+                    .on(Event.WORK, topic, () -> {});
+        }
+
+        synchronized void add(Worker worker, Reply reply) {
+            queue.put(worker.number, worker);
+            note(reply);
+        }
+
+        private void wake() {
+            if (waiters.isStopping()) {
+                workers().forEach(this::end);
+            } else {
+                asking.request();
+            }
+        }
+
+        private synchronized List<Worker> workers() {
+            return List.copyOf(queue.values());
+        }
+
+        private void tick() {
+            boolean isGone =
+                    lines.computeIfPresent(state, (same, line) -> line.isIdle() ? null : line)
+                            != this;
+            if (isGone) {
+                waiter.cancel();
+            } else if (!asking.isIdle()) {
+                waiter.retrySoon();
+            } else if (hasFailed() || !watch.test(state)) {
+                asking.request();
+            }
+        }
+
+        private synchronized boolean isIdle() {
+            return queue.isEmpty() && asking.isIdle();
+        }
+
+        private synchronized boolean hasFailed() {
+            return latest instanceof Reply.Err;
+        }
+
+        private CompletionStage<Void> askForFirst() {
+            Map.Entry<Long, Worker> first;
+            synchronized (this) {
+                first = queue.pollFirstEntry();
+            }
+            if (first == null) {
+                waiter.retrySoon();
+                return CompletableFuture.completedStage(null);
+            }
+            var asked = new CompletableFuture<Void>();
+            first.getValue()
+                    .ask(
+                            reply -> {
+                                onReply(first.getValue(), reply);
+                                asked.complete(null);
+                            });
+            return asked;
+        }
+
+        private void onReply(Worker first, Reply reply) {
+            if (first.isAnswered(reply)) {
+                note(reply);
+                asking.request();
+                return;
+            }
+            add(first, reply);
+            waiter.retrySoon();
+            // Its timer may have found it out of line.
+            if (first.isOver()) {
+                end(first);
+            }
+        }
+
+        /** Ends a request whose time is up, unless it is asking, in which case the reply does. */
+        void end(Worker worker) {
+            Reply reply;
+            boolean isRecent;
+            synchronized (this) {
+                if (queue.remove(worker.number) == null) {
+                    return;
+                }
+                reply = latest;
+                isRecent = clockNanos.getAsLong() - latestNanos < RECENT_NANOS;
+            }
+            waiter.retrySoon();
+            if (isRecent
+                    || reply instanceof Reply.Err
+                    || worker.request.isAbandoned()
+                    || waiters.isStopping()) {
+                worker.answer(reply);
+            } else {
+                worker.ask(
+                        last -> {
+                            note(last);
+                            worker.answer(last);
+                        });
+            }
+        }
+
+        /** Only a coordinator can say that nothing is there, so EMPTY never replaces an error. */
+        private synchronized void note(Reply reply) {
+            if (!(reply instanceof Reply.Err err)) {
+                latest = Reply.empty();
+                latestNanos = clockNanos.getAsLong();
+            } else if (err.code().mayRetry()) {
+                latest = err;
+            } else if (err.code().mayHaveHappened()) {
+                latest =
+                        new Reply.Err(
+                                ErrorCode.NO_LEADER,
+                                "the group's coordinator is not responding; try again");
+            }
+        }
     }
 }

@@ -60,8 +60,6 @@ public final class Maintenance {
     /** The parts in which requests wait. */
     record Requests(
             AppendRouter appends,
-            RequestHandlers handlers,
-            LongPolls longPolls,
             Waiters waiters,
             SharedCursors cursors,
             Groups groups,
@@ -113,8 +111,6 @@ public final class Maintenance {
         this.requests = requests;
         this.abandoned = new AbandonedSegments(metadata);
 
-        ticks.add(requests.longPolls().ticker());
-        ticks.add(requests.handlers().longTakes().ticker());
         ticks.add(requests.cursors().ticker());
         ticks.add(segments.rollover().ticker());
         ticks.add(copies.monitor().ticker());
@@ -175,7 +171,6 @@ public final class Maintenance {
         segments.retention().onChange(change);
         requests.groups().onChange(change);
         requests.coordinators().onChange(change);
-        requests.handlers().longTakes().onChange();
 
         boolean hasLostTopics = segments.reconciler().onChange(change);
         if (hasLostTopics) {
@@ -186,10 +181,6 @@ public final class Maintenance {
         copies.unreplicated().onChange(change);
         copies.monitor().onChange(change);
         copies.rebalancer().onChange(change);
-        change.topics()
-                .ifPresentOrElse(
-                        some -> some.forEach(requests.longPolls()::lookAgain),
-                        () -> requests.longPolls().lookAgain());
         requests.appends().onChange(change);
     }
 
@@ -253,8 +244,7 @@ public final class Maintenance {
 
     /** Ends all long polls, now and later, so that they do not delay a shutdown. */
     public void stopWaiting() {
-        requests.longPolls().close();
-        requests.handlers().longTakes().close();
+        requests.waiters().stop();
     }
 
     /** Ends the work that this node does for other replicas. */

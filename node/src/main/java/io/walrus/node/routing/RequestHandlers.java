@@ -21,6 +21,7 @@ import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.wait.Waiters;
+import io.walrus.node.wait.Watches;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -52,6 +53,8 @@ final class RequestHandlers {
     private final Rollover rollover;
     private final LongTakes longTakes;
     private final LongPolls longPolls;
+    private final Waiters waiters;
+    private final Watches watches;
     private final ReplyMemory replyMemory;
     private final Restores restores;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
@@ -67,7 +70,7 @@ final class RequestHandlers {
             TopicChanges changes,
             Waiters waiters,
             LongPolls longPolls,
-            LeaderWatches watches,
+            Watches watches,
             Groups groups,
             CommittedOffsets committedOffsets,
             ReplicaRequests replicas,
@@ -79,6 +82,8 @@ final class RequestHandlers {
         this.metadata = metadata;
         this.changes = changes;
         this.longPolls = longPolls;
+        this.waiters = waiters;
+        this.watches = watches;
         this.rollover = rollover;
         this.restores =
                 new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
@@ -125,8 +130,7 @@ final class RequestHandlers {
 
         on(
                 RecordCommand.WaitAny.class,
-                (topic, it, request) ->
-                        request.answer().accept(AnyPartitionWait.refusal(it.topic())));
+                (topic, it, request) -> request.answer().accept(LongPolls.refusal(it)));
 
         var named = new NamedCursors(metadata, bounds);
         on(Command.Cursor.class, (topic, it, request) -> named.position(topic, it, to(request)));
@@ -157,6 +161,8 @@ final class RequestHandlers {
                 new LongTakes(
                         (take, request, answer) ->
                                 run(request.atOnce(take, answer, clockNanos.getAsLong())),
+                        this::watchCoordinator,
+                        waiters,
                         clockNanos);
         on(
                 GroupCommand.Take.class,
@@ -183,7 +189,7 @@ final class RequestHandlers {
                 Command.Store.class,
                 (topic, it, request) -> {
                     replicas.store(topic, it, plain(request));
-                    if (longTakes.isWaitedFor(it.topic())) {
+                    if (waiters.isAwaited(Waiters.Event.WORK, it.topic())) {
                         watches.watch(
                                 topic.lastSegment().leaderNode(),
                                 it.topic(),
@@ -219,31 +225,33 @@ final class RequestHandlers {
         }
     }
 
-    /** Workers that wait here get at once what that lets go on. */
+    /** Wakes waiting TAKEs, since an ACK may unblock entries. */
     private void settle(
             GroupHandlers workers,
             TopicMetadata topic,
             GroupCommand.OfReceipts command,
             RoutedRequest request) {
+        String state = new GroupTopic(topic.id(), command.group()).name();
         workers.ask(
-                topic,
-                command,
-                request.andThen(() -> longTakes.lookAgain(command.topic(), command.group())));
+                topic, command, request.andThen(() -> waiters.signal(Waiters.Event.WORK, state)));
     }
 
-    /** Wakes the WAIT and TAKE requests for a topic that has new entries. */
-    void wake(String topic) {
-        longPolls.lookAgain(topic);
-        longTakes.lookAgain(topic);
+    private boolean watchCoordinator(String state) {
+        Optional<TopicMetadata> known = metadata.view().topic(state);
+        known.ifPresent(topic -> watches.watchGroup(topic.lastSegment().leaderNode(), state));
+        return known.isPresent();
     }
 
     Restores restores() {
         return restores;
     }
 
-    /** The TAKE requests that wait for entries. */
-    LongTakes longTakes() {
-        return longTakes;
+    LongPolls longPolls() {
+        return longPolls;
+    }
+
+    Watches watches() {
+        return watches;
     }
 
     private <C extends Command.OnTopic> void on(Class<C> kind, Step<C> step) {

@@ -15,6 +15,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.WatchCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -162,6 +163,21 @@ public final class Router {
                     .add(i, command);
         }
         readsByTopic.values().forEach(OrderedReads::proceed);
+    }
+
+    /** Answers a WAITANY, or a WAIT at the shared cursors, in the partitions of a whole topic. */
+    void waitForAny(
+            Command.OnTopic wait,
+            List<TopicMetadata> partitions,
+            BooleanSupplier isConnected,
+            Consumer<Reply> answer) {
+        var request = new RoutedRequest(wait, false, deadlineNanos(false), isConnected, answer);
+        handlers.get().longPolls().addAny(partitions, request);
+    }
+
+    /** Answers another node's WATCH. */
+    public Reply watch(WatchCommand command) {
+        return handlers.get().watches().receive(command);
     }
 
     private void ask(RoutedRequest request) {

@@ -18,8 +18,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -58,10 +56,9 @@ final class WholeTopics {
                 || command instanceof Command.GetBatch
                 || command instanceof Command.GetCounted) {
             take(command, partitions, isConnected, answer);
-        } else if (command instanceof Command.Wait wait && wait.isAtSharedCursor()) {
-            waitForAny(wait, partitions, isConnected, answer);
-        } else if (command instanceof RecordCommand.WaitAny wait) {
-            new AnyPartitionWait(isConnected, answer).start(wait, partitions, router);
+        } else if (command instanceof RecordCommand.WaitAny
+                || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
+            router.waitForAny(command, partitions, isConnected, answer);
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
         } else if (command instanceof Command.Roll
@@ -96,35 +93,6 @@ final class WholeTopics {
         var inTurn = new ArrayList<>(partitions);
         Collections.rotate(inTurn, -readTurns.next(get.topic(), partitions.size()));
         new Take(get, inTurn.iterator(), isConnected, answer).rounds.request();
-    }
-
-    /** The other partitions stop waiting once there is a reply, or the topic has grown again. */
-    private void waitForAny(
-            Command.Wait wait,
-            List<TopicMetadata> partitions,
-            BooleanSupplier isConnected,
-            Consumer<Reply> answer) {
-        var isAnswered = new AtomicBoolean();
-        var waiting = new AtomicInteger(partitions.size());
-        BooleanSupplier hasGrown =
-                () ->
-                        metadata.view()
-                                .topic(wait.topic())
-                                .filter(now -> now.partitions() > partitions.size())
-                                .isPresent();
-        BooleanSupplier isWanted =
-                () -> !isAnswered.get() && isConnected.getAsBoolean() && !hasGrown.getAsBoolean();
-        Consumer<Reply> collect =
-                reply -> {
-                    boolean isEmpty = reply instanceof Reply.Empty;
-                    if ((!isEmpty || waiting.decrementAndGet() == 0)
-                            && !isAnswered.getAndSet(true)) {
-                        answer.accept(isEmpty && hasGrown.getAsBoolean() ? Reply.ok() : reply);
-                    }
-                };
-        for (int i = 0; i < partitions.size() && !isAnswered.get(); i++) {
-            router.ask(pinned(wait, partitions.get(i)), false, isWanted, collect);
-        }
     }
 
     /** Replies with the first error, if there is one, and then asks no further partitions. */

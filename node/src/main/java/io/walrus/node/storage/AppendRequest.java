@@ -15,6 +15,8 @@ import java.util.List;
  * @param topicId the only incarnation of the topic that may store them; 0: whichever has the name
  * @param isRecords the payloads are encoded records instead of plain entries
  * @param needsOffset they are sent only to a segment whose topic offsets are known
+ * @param isPatient their wait for a leader starts again whenever a patient append before them is
+ *     stored
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -24,7 +26,8 @@ public record AppendRequest(
         ProducerSequence first,
         long topicId,
         boolean isRecords,
-        boolean needsOffset) {
+        boolean needsOffset,
+        boolean isPatient) {
 
     /** Entries that do not need a topic offset. */
     public AppendRequest(
@@ -35,7 +38,7 @@ public record AppendRequest(
             ProducerSequence first,
             long topicId,
             boolean isRecords) {
-        this(payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, false);
+        this(payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, false, false);
     }
 
     /** Plain entries. */
@@ -73,7 +76,29 @@ public record AppendRequest(
     /** The same entries, for a sender that has to report their topic offset. */
     public AppendRequest needingOffset() {
         return new AppendRequest(
-                payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, true);
+                payloads,
+                isAtomic,
+                isForwarded,
+                segment,
+                first,
+                topicId,
+                isRecords,
+                true,
+                isPatient);
+    }
+
+    /** The same entries, for a sender that would rather wait than have later ones overtake them. */
+    public AppendRequest patient() {
+        return new AppendRequest(
+                payloads,
+                isAtomic,
+                isForwarded,
+                segment,
+                first,
+                topicId,
+                isRecords,
+                needsOffset,
+                true);
     }
 
     /** The same entries and numbers from another origin. */
@@ -86,7 +111,8 @@ public record AppendRequest(
                 first.from(origin),
                 topicId,
                 isRecords,
-                needsOffset);
+                needsOffset,
+                isPatient);
     }
 
     public int count() {
@@ -115,6 +141,7 @@ public record AppendRequest(
                         first.plus(done),
                         topicId,
                         isRecords,
-                        needsOffset);
+                        needsOffset,
+                        isPatient);
     }
 }

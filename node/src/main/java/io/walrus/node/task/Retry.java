@@ -3,8 +3,11 @@ package io.walrus.node.task;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -59,6 +62,30 @@ public record Retry(Scheduler scheduler, long firstPauseMillis, long pauseMillis
                                     pauseMillis,
                                     () -> run(attempt, isOver, failed, after(pauseMillis), result));
                         });
+    }
+
+    /**
+     * Runs an attempt at once, and again until its result is final or the time is up.
+     *
+     * @return the last result; a failed attempt fails it
+     */
+    public <T> CompletionStage<T> until(
+            Supplier<CompletionStage<T>> attempt, Predicate<T> isFinal, long millisMax) {
+        long deadlineNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax);
+        Predicate<T> isLast = isFinal.or(result -> scheduler.nanoTime() - deadlineNanos >= 0);
+        return repeat(attempt, isLast, firstPauseMillis);
+    }
+
+    private <T> CompletionStage<T> repeat(
+            Supplier<CompletionStage<T>> attempt, Predicate<T> isLast, long pauseMillis) {
+        Function<Void, CompletionStage<T>> again =
+                paused -> repeat(attempt, isLast, after(pauseMillis));
+        return attempt.get()
+                .thenCompose(
+                        result ->
+                                isLast.test(result)
+                                        ? CompletableFuture.completedStage(result)
+                                        : scheduler.delay(pauseMillis).thenCompose(again));
     }
 
     /** Completes when the condition holds, or after the time limit. */

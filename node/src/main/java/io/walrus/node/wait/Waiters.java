@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  * at its deadline. Being woken only means that it should check again. To miss nothing, it registers
  * first and checks afterwards.
  *
- * <p>Any thread may call. Waiters are woken oldest first, on the thread of the signal and under no
- * lock of this class, and must not block. A signal that nobody waits for costs one lookup.
+ * <p>Any thread may call. The waiters of a partition are woken oldest first, on the thread of the
+ * signal and under no lock of this class, and must not block. A signal that nobody waits for costs
+ * one lookup.
  */
 public final class Waiters {
 
@@ -38,9 +39,11 @@ public final class Waiters {
         ENTRIES,
         /** It may have a leader that can answer, or a writer that accepts appends. */
         LEADER,
-        /** The group whose state it stores may have entries to hand out. */
+        /** A group that reads it, or whose state it stores, may have entries to hand out. */
         WORK
     }
+
+    private static final System.Logger LOG = System.getLogger(Waiters.class.getName());
 
     /** Bounds the work of one tick while thousands of requests wait for a failover. */
     static final int RETRIES_PER_TICK_MAX = 2_000;
@@ -138,7 +141,17 @@ public final class Waiters {
                 due.add(next);
             }
         }
-        due.forEach(Waiter::wake);
+        for (Waiter waiter : due) {
+            try {
+                waiter.wake();
+            } catch (RuntimeException thrown) {
+                // The others have left the queue, and would never be retried.
+                LOG.log(
+                        System.Logger.Level.ERROR,
+                        "a waiting request could not be retried",
+                        thrown);
+            }
+        }
         return !retries.isEmpty();
     }
 

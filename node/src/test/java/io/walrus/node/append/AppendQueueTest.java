@@ -11,6 +11,8 @@ import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,26 +28,28 @@ class AppendQueueTest {
     private static final StoredSegment SECOND = new StoredSegment(TOPIC, 2);
 
     private final FakeRouting routing = new FakeRouting();
-    private int saidToWait;
+    private final Waiters waiters = new Waiters(new ManualScheduler());
     private final List<Boolean> wokenUnderTheLock = new ArrayList<>();
     private final AppendQueue queue =
-            new AppendQueue(routing, () -> routing.nanos, () -> saidToWait++);
+            new AppendQueue("events", routing, waiters, () -> routing.nanos);
     private final List<String> told = new ArrayList<>();
 
     @Test
-    void aQueueReportsWaitingAppendsAfterEachFlush() {
+    void queueIsRetriedOnlyWhileAppendsWait() {
         routing.route = new Route.Local(FIRST, 1);
         submitForwarded("a", 1);
-        assertThat(saidToWait).isZero();
+        assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isFalse();
         routing.route = new Route.Opening(FIRST);
         submitForwarded("b", 1);
-        assertThat(saidToWait).isOne();
-        queue.flush();
-        assertThat(saidToWait).isEqualTo(2);
+        waiters.signal(Waiters.Event.LEADER, "events");
+        waiters.retryTicker().tick();
+        assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isTrue();
+
         routing.route = new Route.Local(FIRST, 1);
-        queue.flush();
-        assertThat(saidToWait).isEqualTo(2);
+        waiters.retryTicker().tick();
+
         assertThat(routing.written).containsExactly("a", "b");
+        assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isFalse();
     }
 
     /** Its answer needs the lock, and may come before whoever woke it goes on. */
@@ -253,7 +257,7 @@ class AppendQueueTest {
 
     private void submitFromKafka(String payload) {
         var batch = AppendRequest.ofRecords(bytes(payload), ProducerSequence.NONE, TOPIC.id());
-        queue.submit(batch.needingOffset(), 10, listener(payload));
+        queue.submit(batch.patient(), 10, listener(payload));
     }
 
     private void submitForwarded(String payload, int segment) {

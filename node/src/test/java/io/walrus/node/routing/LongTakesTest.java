@@ -3,7 +3,10 @@ package io.walrus.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.wait.Waiters;
+import io.walrus.node.wait.Waiters.Event;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
@@ -11,9 +14,6 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -22,81 +22,123 @@ class LongTakesTest {
 
     private static final Reply ENTRIES = new Reply.Entries(List.of(Buffer.buffer("one")));
 
+    private static final String STATE = new GroupTopic(0, "billing").name();
+    private static final Reply CUT_OFF = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
+
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private final Waiters waiters = new Waiters(scheduler);
     private final List<Reply> replies = new ArrayList<>();
-    private long nowNanos;
+    private final List<String> watched = new ArrayList<>();
     private Reply answer = Reply.empty();
-    private LongTakes takes =
-            new LongTakes((take, request, reply) -> reply.accept(answer), () -> nowNanos);
+    private int questions;
+    private boolean isConnected = true;
+    private LongTakes.Coordinator coordinator = (take, request, reply) -> reply.accept(answer);
+    private final LongTakes takes =
+            new LongTakes(
+                    (take, request, reply) -> {
+                        questions++;
+                        coordinator.ask(take, request, reply);
+                    },
+                    watched::add,
+                    waiters,
+                    scheduler::nanoTime);
+
+    LongTakesTest() {
+        waiters.retryTicker().start(scheduler, 100);
+    }
 
     @Test
     void groupIsForgottenWhenNobodyWaitsForIt() {
         for (int i = 0; i < 100; i++) {
-            take("group" + i, 10);
+            take("group" + i, 1_000);
         }
-        takes.ticker().tick();
+        scheduler.advance(999);
         assertThat(takes.groups()).isEqualTo(100);
         assertThat(replies).isEmpty();
 
-        nowNanos = 10_000_000;
-        takes.ticker().tick();
-
+        scheduler.advance(1);
         assertThat(replies).hasSize(100).containsOnly(Reply.empty());
+
+        scheduler.advance(1_000);
         assertThat(takes.groups()).isZero();
+        assertThat(waiters.isAwaited(Event.ENTRIES, "orders")).isFalse();
     }
 
     @Test
-    void workerGetsAtOnceWhatAnotherOneLetsGoOn() {
+    void signalOfAGroupWakesOnlyItsWorkers() {
         take("billing", 1_000);
         take("audit", 1_000);
         answer = ENTRIES;
 
-        takes.lookAgain("orders", "billing");
-        takes.lookAgain("orders", "unheard-of");
-        takes.lookAgain("pears", "billing");
+        waiters.signal(Event.WORK, STATE);
 
         assertThat(replies).containsExactly(ENTRIES);
     }
 
     @Test
     void entryThatComesDuringAQuestionIsAskedForWithoutATick() {
-        var questions = new ArrayDeque<Consumer<Reply>>();
-        takes = new LongTakes((take, request, reply) -> questions.add(reply), () -> nowNanos);
+        var open = new ArrayDeque<Consumer<Reply>>();
+        coordinator = (take, request, reply) -> open.add(reply);
         take("billing", 1_000);
-        questions.remove().accept(Reply.empty());
-        takes.lookAgain("orders");
+        open.remove().accept(Reply.empty());
+        waiters.signal(Event.ENTRIES, "orders");
 
-        takes.lookAgain("orders");
-        questions.remove().accept(Reply.empty());
+        waiters.signal(Event.ENTRIES, "orders");
+        open.remove().accept(Reply.empty());
 
-        assertThat(questions).hasSize(1);
-        questions.remove().accept(Reply.empty());
-        assertThat(questions).isEmpty();
+        assertThat(open).hasSize(1);
+        open.remove().accept(Reply.empty());
+        assertThat(open).isEmpty();
+    }
+
+    @Test
+    void workerWhoseTimeIsUpDuringItsQuestionGetsThatReply() {
+        take("billing", 1_000);
+        var open = new ArrayDeque<Consumer<Reply>>();
+        coordinator = (take, request, reply) -> open.add(reply);
+        waiters.signal(Event.ENTRIES, "orders");
+        scheduler.advance(2_000);
+        assertThat(replies).isEmpty();
+
+        open.remove().accept(ENTRIES);
+
+        assertThat(replies).containsExactly(ENTRIES);
+        assertThat(open).isEmpty();
     }
 
     @Test
     void workerIsNotToldEmptyWhileNoCoordinatorAnswers() {
         take("billing", 10);
         take("billing", 10);
-        answer = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
-        takes.ticker().tick();
+        answer = CUT_OFF;
+        waiters.signal(Event.ENTRIES, "orders");
 
-        nowNanos = 10_000_000;
-        takes.ticker().tick();
+        scheduler.advance(10);
 
-        assertThat(replies).containsExactly(answer, answer);
+        assertThat(replies).containsExactly(CUT_OFF, CUT_OFF);
+    }
+
+    @Test
+    void failedQuestionIsRepeatedWithoutASignal() {
+        answer = CUT_OFF;
+        take("billing", 60_000);
+        scheduler.advance(1_000);
+
+        answer = ENTRIES;
+        scheduler.advance(100);
+
+        assertThat(replies).containsExactly(ENTRIES);
     }
 
     @Test
     void workerOfADeletedGroupDoesNotHoldUpThoseOfTheNewOne() {
         Reply deleted = new Reply.Err(ErrorCode.NO_GROUP, "deleted");
-        takes =
-                new LongTakes(
-                        (take, request, reply) ->
-                                reply.accept(
-                                        answer.equals(ENTRIES) && request.pin().groupId() == 2
-                                                ? deleted
-                                                : answer),
-                        () -> nowNanos);
+        coordinator =
+                (take, request, reply) ->
+                        reply.accept(
+                                answer.equals(ENTRIES) && request.pin().groupId() == 2
+                                        ? deleted
+                                        : answer);
         var take = new GroupCommand.Take("orders", "billing", 1, 1, 1, 1_000);
         for (long groupId = 2; groupId <= 3; groupId++) {
             var pinned = new PinnedCommand(1, groupId, take);
@@ -104,55 +146,62 @@ class LongTakesTest {
         }
         answer = ENTRIES;
 
-        takes.lookAgain("orders");
+        waiters.signal(Event.ENTRIES, "orders");
 
         assertThat(replies).containsExactly(deleted, ENTRIES);
     }
 
     @Test
     void idleWorkerAsksOnlyWhenItsWatchEnds() {
-        var scheduler = new ManualScheduler();
-        var questions = new AtomicInteger();
-        var signal = new CompletableFuture<Void>();
-        takes =
-                new LongTakes(
-                        (take, request, reply) -> {
-                            questions.incrementAndGet();
-                            reply.accept(answer);
-                        },
-                        scheduler::nanoTime);
-        takes.watchWith((topic, group) -> Optional.of(new TakeLine.Watch(signal, () -> true)));
-        takes.ticker().start(scheduler, 100);
         take("billing", 60_000);
 
         scheduler.advance(50_000);
-        assertThat(questions).hasValue(2);
+        assertThat(questions).isOne();
+        assertThat(watched).containsExactly(STATE);
 
         answer = ENTRIES;
-        signal.complete(null);
+        waiters.signal(Event.WORK, STATE);
         assertThat(replies).containsExactly(ENTRIES);
-        scheduler.advance(2_000);
+        scheduler.advance(20_000);
         assertThat(scheduler.isIdle()).isTrue();
     }
 
     @Test
-    void watchedWorkerAsksAgainBeforeItsTimeIsUp() {
-        var scheduler = new ManualScheduler();
-        takes = new LongTakes((take, request, reply) -> reply.accept(answer), scheduler::nanoTime);
-        var silent = new TakeLine.Watch(new CompletableFuture<>(), () -> true);
-        takes.watchWith((topic, group) -> Optional.of(silent));
-        takes.ticker().start(scheduler, 100);
+    void watchedWorkerAsksAgainWhenItsTimeIsUp() {
         take("billing", 5_500);
         scheduler.advance(1_000);
 
-        answer = new Reply.Err(ErrorCode.NO_LEADER, "cut off");
-        scheduler.advance(4_600);
+        answer = CUT_OFF;
+        scheduler.advance(4_500);
 
-        assertThat(replies).containsExactly(answer);
+        assertThat(replies).containsExactly(CUT_OFF);
+    }
+
+    @Test
+    void workerThatHasDisconnectedTakesNothing() {
+        take("billing", 60_000);
+        scheduler.advance(1_000);
+        answer = ENTRIES;
+
+        isConnected = false;
+        scheduler.advance(1_000);
+
+        assertThat(replies).containsExactly(Reply.empty());
+    }
+
+    @Test
+    void stoppingNodeEndsAllWaiting() {
+        take("billing", 60_000);
+        take("billing", 60_000);
+
+        waiters.stop();
+        take("billing", 60_000);
+
+        assertThat(replies).hasSize(3).containsOnly(Reply.empty());
     }
 
     private void take(String group, int waitMillis) {
         var take = new GroupCommand.Take("orders", group, 1, 1, 1, waitMillis);
-        takes.add(take, new RoutedRequest(take, false, 0, () -> true, replies::add));
+        takes.add(take, new RoutedRequest(take, false, 0, () -> isConnected, replies::add));
     }
 }

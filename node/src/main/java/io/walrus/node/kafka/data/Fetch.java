@@ -1,6 +1,8 @@
 package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaReply;
@@ -45,12 +47,6 @@ final class Fetch {
     private static final int SHORT_REPLY_BYTES = 64 << 10;
     private static final int REPLY_BYTES_MAX = 16 << 20;
 
-    /** How soon a waiting request notices that its client is gone or its lease has expired. */
-    private static final long CHECK_MILLIS = 500;
-
-    /** The same while another node leads a partition, and does not report its entries. */
-    private static final long POLL_MILLIS = 50;
-
     private final KafkaServices services;
     private final KafkaRequest request;
     private final FetchRequestData data;
@@ -60,7 +56,7 @@ final class Fetch {
     private final Reservation reserved;
     private final long deadlineNanos;
     private final List<PartitionFetch> fetches = new ArrayList<>();
-    private final List<Runnable> unwatches = new ArrayList<>();
+    private final Waiters.Waiter waiter;
     private final FetchResponseData response = new FetchResponseData();
     private final CompletableFuture<KafkaReply> reply = new CompletableFuture<>();
 
@@ -68,7 +64,7 @@ final class Fetch {
     private final AtomicBoolean isWaiting = new AtomicBoolean();
 
     private volatile boolean hasNews;
-    private volatile Runnable cancelTimer = () -> {};
+    private boolean isRegistered;
     private int replyBytes;
 
     /** What the current round has reserved. */
@@ -82,6 +78,7 @@ final class Fetch {
         this.request = request;
         this.data = request.data(FetchRequestData.class);
         this.reads = reads;
+        this.waiter = services.plane().waiters().add(this::wake);
         this.partitionReads = new PartitionReads(services, request);
         this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
         this.reserved = request.memory().newReservation(budget);
@@ -116,7 +113,7 @@ final class Fetch {
         ClusterMetadata view = services.metadata().view();
         data.topics().forEach(topic -> add(view, topic));
         round();
-        return reply.whenComplete((answered, failure) -> unwatches.forEach(Runnable::run));
+        return reply.whenComplete((answered, failure) -> waiter.cancel());
     }
 
     private @Nullable String nameOf(ClusterMetadata view, FetchTopic topic) {
@@ -230,21 +227,17 @@ final class Fetch {
         if (replyBytes >= data.minBytes()
                 || millisLeft <= 0
                 || fetches.isEmpty()
-                || !request.isConnected()
-                || (replyBytes > 0 && spareBytes() <= 0)
+                || mustNotWait()
                 || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
             answer();
             return;
         }
         reserved.resize(replyBytes);
-        if (unwatches.isEmpty()) {
-            watch();
-            // Entries may have arrived before the watch began.
-            hasNews = true;
+        if (!isRegistered) {
+            register();
         }
-        long checkMillis = watchLeaders() ? CHECK_MILLIS : POLL_MILLIS;
-        cancelTimer =
-                services.scheduler().scheduleTimeout(Math.min(millisLeft, checkMillis), this::wake);
+        watchLeaders();
+        waiter.at(deadlineNanos);
         isWaiting.set(true);
         if (hasNews) {
             wake();
@@ -257,39 +250,60 @@ final class Fetch {
         reply.complete(new KafkaReply.Message(withLeaders(), this::releaseRecords));
     }
 
-    private void watch() {
+    private boolean mustNotWait() {
+        return !request.isConnected() || (replyBytes > 0 && spareBytes() <= 0);
+    }
+
+    /** Asks for another round, since entries may have arrived during the first one. */
+    private void register() {
+        isRegistered = true;
+        waiter.whenAbandoned(() -> isWaiting.get() && (mustNotWait() || hasLostLease()));
         ClusterMetadata view = services.metadata().view();
-        Waiters.Waiter waiter = services.plane().waiters().add(this::wake);
-        unwatches.add(waiter::cancel);
         for (PartitionFetch fetch : fetches) {
             fetch.partitionIn(view)
                     .ifPresent(partition -> waiter.on(Waiters.Event.ENTRIES, partition.name()));
         }
+        hasNews = true;
     }
 
-    /** Returns whether the next entry of every partition will wake the request. */
-    private boolean watchLeaders() {
+    private boolean hasLostLease() {
         ClusterMetadata view = services.metadata().view();
-        boolean isWatched = true;
+        return fetches.stream()
+                .flatMap(fetch -> fetch.partitionIn(view).stream())
+                .anyMatch(
+                        partition -> {
+                            SegmentMetadata last = partition.lastSegment();
+                            return services.gate()
+                                    .isLate(
+                                            new SegmentId(partition.name(), last.number()),
+                                            last.epoch());
+                        });
+    }
+
+    private void watchLeaders() {
+        ClusterMetadata view = services.metadata().view();
         for (PartitionFetch fetch : fetches) {
-            isWatched &=
-                    fetch.partitionIn(view)
-                            .map(
-                                    partition ->
-                                            partition.lastSegment().leaderNode()
-                                                            == services.nodeId()
-                                                    || services.plane()
-                                                            .watches()
-                                                            .watch(partition, fetch.nextOffset()))
-                            .orElse(false);
+            fetch.partitionIn(view)
+                    .ifPresent(partition -> watchLeader(partition, fetch.nextOffset()));
         }
-        return isWatched;
+    }
+
+    /** A read that has not reached the open segment has nothing to wait for. */
+    private void watchLeader(TopicMetadata partition, long topicOffset) {
+        SegmentMetadata last = partition.lastSegment();
+        long base = last.baseOffset().orElse(Long.MAX_VALUE);
+        if (topicOffset < base) {
+            waiter.retrySoon();
+        } else if (last.leaderNode() != services.nodeId()) {
+            services.plane()
+                    .watches()
+                    .watch(last.leaderNode(), partition.name(), last.number(), topicOffset - base);
+        }
     }
 
     private void wake() {
         hasNews = true;
         if (isWaiting.compareAndSet(true, false)) {
-            cancelTimer.run();
             request.eventLoop().execute(this::round);
         }
     }

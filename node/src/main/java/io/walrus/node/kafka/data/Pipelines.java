@@ -8,13 +8,13 @@ import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.ProducerSequence.Origin;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Retry;
 import io.walrus.protocol.ErrorCode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class Pipelines {
 
     /** How long a batch waits for earlier ones that another node may still be forwarding. */
-    private static final long GAP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long GAP_MILLIS_MAX = 1_000;
 
     private static final long GAP_PAUSE_MILLIS = 5;
 
@@ -164,8 +164,7 @@ final class Pipelines {
                                                 : CompletableFuture.completedStage(gap),
                                 request.eventLoop());
             }
-            long patienceNanos = hasRolledOver(partition) ? GAP_NANOS_MAX : 0;
-            return resubmit(partition, append, services.scheduler().nanoTime() + patienceNanos);
+            return resubmit(partition, append, gap);
         }
 
         /** The successor need not wait for the outcome, or the pipeline would never fill again. */
@@ -176,27 +175,28 @@ final class Pipelines {
             return outcome;
         }
 
+        /** Starts a sequence with the batch, unless an earlier one closes the gap in time. */
         private CompletionStage<AppendResult> resubmit(
-                TopicMetadata partition, AppendRequest append, long deadlineNanos) {
-            return services.scheduler()
-                    .delay(GAP_PAUSE_MILLIS)
-                    .thenComposeAsync(
-                            later -> {
-                                if (services.scheduler().nanoTime() - deadlineNanos >= 0) {
-                                    return submit(partition, append.from(Origin.KAFKA_OLDEST));
-                                }
-                                return submit(partition, append)
-                                        .thenCompose(
-                                                outcome ->
-                                                        isGap(outcome)
-                                                                ? resubmit(
-                                                                        partition,
-                                                                        append,
-                                                                        deadlineNanos)
-                                                                : CompletableFuture.completedStage(
-                                                                        outcome));
-                            },
-                            request.eventLoop());
+                TopicMetadata partition, AppendRequest append, AppendResult gap) {
+            CompletionStage<AppendResult> waited =
+                    hasRolledOver(partition)
+                            ? Retry.every(services.scheduler(), GAP_PAUSE_MILLIS)
+                                    .until(
+                                            () -> submitOnLoop(partition, append),
+                                            outcome -> !isGap(outcome),
+                                            GAP_MILLIS_MAX)
+                            : services.scheduler().delay(GAP_PAUSE_MILLIS).thenApply(later -> gap);
+            return waited.thenCompose(
+                    outcome ->
+                            isGap(outcome)
+                                    ? submitOnLoop(partition, append.from(Origin.KAFKA_OLDEST))
+                                    : waited);
+        }
+
+        private CompletionStage<AppendResult> submitOnLoop(
+                TopicMetadata partition, AppendRequest append) {
+            return CompletableFuture.completedStage(append)
+                    .thenComposeAsync(batch -> submit(partition, batch), request.eventLoop());
         }
 
         /** Lets the next batch of the pipeline continue. */
@@ -210,10 +210,17 @@ final class Pipelines {
         }
     }
 
+    /**
+     * A producer has many batches in flight, and one without idempotence would resend an expired
+     * batch after the later ones. So a batch keeps waiting while those before it are being stored.
+     */
     private CompletionStage<AppendResult> submit(TopicMetadata partition, AppendRequest append) {
         var settled = new CompletableFuture<AppendResult>();
         services.router()
-                .append(partition.name(), append, (count, outcome) -> settled.complete(outcome));
+                .append(
+                        partition.name(),
+                        append.patient(),
+                        (count, outcome) -> settled.complete(outcome));
         return settled;
     }
 

@@ -3,29 +3,29 @@ package io.walrus.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
+import io.walrus.protocol.WatchCommand;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An append at another node wakes the consumers here. */
-class LeaderWatchesTest {
+class LongPollsTest {
+
     private volatile boolean hasEntry;
 
     @Test
-    void waitIsAnsweredWithoutATick(@TempDir Path dir) {
+    void entryAtAnOlderLeaderEndsAWaitWithoutATick(@TempDir Path dir) {
         try (var node = new OneRouter(dir, 30_000, () -> 0)) {
             int port =
                     node.vertx
@@ -48,7 +48,9 @@ class LeaderWatchesTest {
         }
     }
 
-    /** A leader that gets its first entry while a long poll waits there. */
+    /**
+     * A leader that does not know WATCH, and gets its first entry while a long poll waits there.
+     */
     private void lead(NetSocket socket) {
         var parser = new RequestParser(1 << 20);
         socket.handler(
@@ -66,6 +68,9 @@ class LeaderWatchesTest {
         if (request instanceof Command.Hello) {
             return new Reply.Json("{\"node\":2}");
         }
+        if (request instanceof WatchCommand) {
+            return new Reply.Err(ErrorCode.NO_COMMAND, "unknown command");
+        }
         if (request instanceof Command.Metrics) {
             return new Reply.Json("{}");
         }
@@ -73,26 +78,19 @@ class LeaderWatchesTest {
     }
 
     @Test
-    void watchesAreSharedAndLimited() {
-        List<Promise<Boolean>> open = new ArrayList<>();
-        List<String> woken = new ArrayList<>();
-        var watches =
-                new LeaderWatches(
-                        (node, wait) -> {
-                            open.add(Promise.promise());
-                            return open.get(open.size() - 1).future();
-                        },
-                        woken::add);
-        for (int n = 0; n < 4 * LeaderWatches.WATCHES_MAX; n++) {
-            watches.watch(2, "t" + n / 2, 1, n);
+    void onlyAnotherNodeCanWatchAGroup(@TempDir Path dir) {
+        try (var node = new OneRouter(dir, 30_000, () -> 0)) {
+            String own = new GroupTopic(1, "g").name();
+            node.startWith(own, 1);
+            var probe = new Command.Wait(own, Integer.MAX_VALUE, 0, 0);
+            var toNode = new CompletableFuture<Reply>();
+            var toClient = new CompletableFuture<Reply>();
+
+            node.router.ask(probe, true, () -> true, toNode::complete);
+            node.router.ask(probe, false, () -> true, toClient::complete);
+
+            assertThat(toNode).isCompletedWithValue(Reply.ok());
+            assertThat(toClient).isCompletedWithValue(Reply.empty());
         }
-        assertThat(open).hasSize(LeaderWatches.WATCHES_MAX);
-
-        open.get(0).fail("the leader is gone");
-        open.get(1).complete(true);
-        watches.watch(2, "t0", 1, 0);
-
-        assertThat(woken).containsExactly("t0", "t1");
-        assertThat(open).hasSize(LeaderWatches.WATCHES_MAX + 1);
     }
 }
