@@ -52,8 +52,8 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator
-            node.console            : node.access node.task node.observe protocol metadata
+            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator client node.plane node.retention node.segment
+            node.console            : node.access node.task node.observe protocol metadata node.plane node.segment node.storage
             node.options            : metadata text wal
             node.access             : protocol text
             node.task               : protocol wal.time
@@ -69,14 +69,16 @@ final class ModuleMap {
             node.coordinator        : metadata metadata.lease node.append node.segment node.storage node.task protocol
             node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator
-            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership
-            node.commit             : metadata node.segment protocol node.upgrade node.coordinator
-            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease
-            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade
-            node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol
-            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi
-            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi node.coordinator
+            node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
+            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic
+            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment
+            node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage
+            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.routing node.storage
+            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade client node.plane node.topic
+            node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol node.plane
+            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi client node.plane
+            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi node.coordinator node.plane node.storage node.topic
             node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
@@ -85,7 +87,7 @@ final class ModuleMap {
             node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
             node.membership         : metadata metadata.lease metadata.raft node.routing protocol node.upgrade
             node.security           : node node.access node.observe node.tls text
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade node.plane node.segment
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring

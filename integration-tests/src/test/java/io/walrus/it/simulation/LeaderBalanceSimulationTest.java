@@ -7,7 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.routing.TopicAdmin;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
@@ -197,23 +197,23 @@ final class LeaderBalanceSimulationTest {
 
     private void create(Cluster cluster, String topic, int partitions, List<Placement> assigned) {
         Node node = cluster.machine(1).running().orElseThrow();
-        var status = new CompletableFuture<TopicAdmin.Status>();
+        var status = new CompletableFuture<Boolean>();
         node.process()
                 .run(
                         () ->
                                 node.plane()
-                                        .router()
-                                        .topics()
+                                        .dataPlane()
                                         .create(
-                                                topic,
-                                                partitions,
-                                                0,
-                                                Optional.empty(),
-                                                Map.of(),
-                                                assigned)
-                                        .thenAccept(result -> status.complete(result.status())));
+                                                new NewTopic(
+                                                        topic,
+                                                        partitions,
+                                                        0,
+                                                        Optional.empty(),
+                                                        Map.of(),
+                                                        assigned))
+                                        .onSuccess(status::complete));
         time.runUntil(status::isDone, Node.RPC_MILLIS);
-        assertThat(status).isCompletedWithValue(TopicAdmin.Status.CHANGED);
+        assertThat(status).isCompletedWithValue(true);
     }
 
     private void write(Clients clients, List<String> partitions, int count) {

@@ -79,7 +79,7 @@ final class LossFaults {
         machine.kill();
         time.runFor(TAKEOVER_MILLIS);
         Node node = time.oneOf(cluster.serving());
-        Losses losses = node.plane().router().losses();
+        Losses losses = node.plane().losses();
         String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
 
         Outcome outcome =

@@ -223,7 +223,7 @@ final class Node {
         long number = requests++;
         unanswered.put(number, new Unanswered(command, cluster.time.millis()));
         SessionlessRequests.dispatch(
-                plane().router(),
+                plane(),
                 command,
                 isPeer,
                 reply -> {

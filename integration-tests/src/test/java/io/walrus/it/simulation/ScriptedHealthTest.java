@@ -14,6 +14,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.node.observe.HealthReason;
 import io.walrus.node.observe.Verdict;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.HealthCode;
@@ -21,7 +22,6 @@ import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.wal.sim.DiskCall;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -302,10 +302,7 @@ final class ScriptedHealthTest {
                 5,
                 script -> {
                     Node node = script.cluster.serving().get(0);
-                    node.plane()
-                            .router()
-                            .topics()
-                            .create(OffsetsTopic.NAME, 3, 1, Optional.empty(), Map.of());
+                    node.plane().dataPlane().create(new NewTopic(OffsetsTopic.NAME, 3, 1));
                     time.runFor(2_000);
 
                     loseStateOf(script, OffsetsTopic.NAME, "committed offsets");

@@ -35,7 +35,7 @@ final class ScriptedKafkaLossTest {
                     }
 
                     Node asked = leader(script, partition).running().orElseThrow();
-                    assertThat(asked.plane().router().failing())
+                    assertThat(asked.plane().failingRequests().stuck())
                             .singleElement()
                             .asString()
                             .contains("Kafka's Fetch on " + TOPIC);

@@ -6,12 +6,11 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.routing.Router;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,8 +30,12 @@ final class ScriptedLossScopeTest {
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     var faults = new LossFaults(script.clients);
-                    Router router = script.cluster.serving().get(0).plane().router();
-                    router.topics().create(OffsetsTopic.NAME, 1, 1, Optional.empty(), Map.of());
+                    script.cluster
+                            .serving()
+                            .get(0)
+                            .plane()
+                            .dataPlane()
+                            .create(new NewTopic(OffsetsTopic.NAME, 1, 1));
                     time.runFor(2_000);
                     int only = offsetsOf(script).lastSegment().leaderNode();
                     faults.replaceDisks(List.of(script.cluster.machine(only)));

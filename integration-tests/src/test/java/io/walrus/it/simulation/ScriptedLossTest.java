@@ -377,8 +377,8 @@ final class ScriptedLossTest {
                 .serving()
                 .get(0)
                 .plane()
-                .router()
-                .setReplicas(new Command.Factor(replicas), reply -> {});
+                .verbs()
+                .answer(new Command.Factor(replicas), false, () -> true, reply -> {});
         time.runFor(20);
     }
 
@@ -404,7 +404,7 @@ final class ScriptedLossTest {
                 .serving()
                 .get(0)
                 .plane()
-                .router()
+                .dataPlane()
                 .append(TOPIC, request, (count, outcome) -> result.complete(outcome));
         return script.clients.await(Future.fromCompletionStage(result));
     }

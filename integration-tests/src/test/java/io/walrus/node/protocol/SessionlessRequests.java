@@ -1,16 +1,15 @@
 package io.walrus.node.protocol;
 
-import io.walrus.node.routing.Router;
+import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
-import io.walrus.protocol.WatchCommand;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Passes a request to a router as a connection does, but without an event loop. */
+/** Passes a request to a data plane as a connection does, but without an event loop. */
 public final class SessionlessRequests {
 
     private SessionlessRequests() {}
@@ -22,10 +21,10 @@ public final class SessionlessRequests {
      * @param isPeer whether another node sent it
      */
     public static void dispatch(
-            Router router, Command command, boolean isPeer, Consumer<Reply> answer) {
+            DataPlaneWiring node, Command command, boolean isPeer, Consumer<Reply> answer) {
         if (command.verb().group() == Verb.Group.APPEND) {
             new AppendBatcher(
-                            router,
+                            node.dataPlane(),
                             isPeer,
                             false,
                             (index, reply) -> answer.accept(reply),
@@ -33,20 +32,16 @@ public final class SessionlessRequests {
                     .start(List.of(command));
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
-                    bulk, (one, reply) -> router.ask(one, isPeer, () -> true, reply), answer);
-        } else if (command instanceof WatchCommand watch) {
-            answer.accept(router.watch(watch));
-        } else if (command instanceof LossCommand loss) {
-            router.losses().answer(loss, answer);
-        } else if (command instanceof BackupCommand backup
-                && !(command instanceof Command.OnTopic)) {
-            router.backup(backup, isPeer, answer);
-        } else if (!isPeer && command.unpinned() instanceof BackupCommand) {
-            router.clients().ask((Command.OnTopic) command, () -> true, answer);
-        } else if (command instanceof Command.Register register) {
-            router.register(register.topic(), answer);
+                    bulk,
+                    (one, reply) -> node.router().ask(one, isPeer, () -> true, reply),
+                    answer);
+        } else if (command instanceof Command.OnTopic onTopic
+                && !(command instanceof Command.Register)
+                && !(command instanceof LossCommand)
+                && !(command.unpinned() instanceof BackupCommand)) {
+            node.router().ask(onTopic, isPeer, () -> true, answer);
         } else {
-            router.ask((Command.OnTopic) command, isPeer, () -> true, answer);
+            node.verbs().answer(command, isPeer, () -> true, answer);
         }
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.commit;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -11,8 +10,6 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The configs that are set on a Kafka group. Clients ask any broker for them, which asks the
- * group's coordinator with KCONFIG. This class holds both ends of that request.
+ * group's coordinator with KCONFIG.
  *
  * @param topics the topics in which the group has committed offsets, which determine the rights
  */
@@ -33,7 +30,7 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
     /** Configs never expire, and one reply lists all groups of a partition that have some. */
     static final int GROUPS_MAX = 2_000;
 
-    /** Asks for the settings of a group after some changes. The result is read by {@link #of}. */
+    /** Asks for the settings of a group after some changes. */
     public static RecordCommand.KafkaConfigs request(
             String partition, String group, List<StateRecord.Config> changes) {
         var values = new JsonObject();
@@ -42,49 +39,37 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
         return new RecordCommand.KafkaConfigs(partition, List.of(entry));
     }
 
-    public static GroupSettings of(Reply.Json reply) {
-        var json = new JsonObject(reply.text());
-        var configs = new HashMap<String, String>();
-        json.getJsonObject("configs")
-                .forEach(config -> configs.put(config.getKey(), (String) config.getValue()));
-        return new GroupSettings(configs, strings(json.getJsonArray("topics")));
-    }
-
-    /** Asks for the groups that have configs. The result is read by {@link #groupsIn}. */
+    /** Asks for the groups that have configs. */
     public static RecordCommand.KafkaConfigs listRequest(String partition) {
         return new RecordCommand.KafkaConfigs(partition, List.of(Buffer.buffer("{}")));
     }
 
-    public static List<String> groupsIn(Reply.Json reply) {
-        return strings(new JsonObject(reply.text()).getJsonArray("groups"));
+    /** Returns whether a request is for {@link #list} instead of {@link #apply}. */
+    public static boolean asksForList(RecordCommand.KafkaConfigs request) {
+        try {
+            return parse(request.entries().get(0)).getValue("group") == null;
+        } catch (RefusedException malformed) {
+            return false;
+        }
     }
 
-    private static List<String> strings(JsonArray array) {
-        return array.stream().map(String.class::cast).toList();
+    /** Returns the groups that have configs, on the coordinator. */
+    public static CompletionStage<List<String>> list(StoredOffsets stored) {
+        return stored.confirmed().thenApply(done -> stored.state().groupsWithConfigs());
     }
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
-    public static CompletionStage<Reply> answer(
+    public static CompletionStage<GroupSettings> apply(
             RecordCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
         JsonObject json = parse(request.entries().get(0));
         String group = json.getString("group");
         OffsetsState state = stored.state();
-        if (group == null) {
-            return stored.confirmed()
-                    .thenApply(done -> reply(JsonObject.of("groups", state.groupsWithConfigs())));
-        }
         JsonObject values = json.getJsonObject("changes", new JsonObject());
         return stored.confirmed()
                 .thenCompose(
                         before -> store(group, changesIn(values, group, state), stored, metadata))
                 .thenApply(
-                        done ->
-                                reply(
-                                        JsonObject.of(
-                                                "configs",
-                                                state.configsOf(group),
-                                                "topics",
-                                                state.topicsOf(group))));
+                        done -> new GroupSettings(state.configsOf(group), state.topicsOf(group)));
     }
 
     private static JsonObject parse(Buffer entry) {
@@ -132,9 +117,5 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
                             }
                             return stored.write(changes);
                         });
-    }
-
-    private static Reply reply(JsonObject json) {
-        return new Reply.Json(json.encode());
     }
 }

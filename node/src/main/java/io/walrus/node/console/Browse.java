@@ -3,11 +3,14 @@ package io.walrus.node.console;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.ClusterQuery;
+import io.walrus.node.plane.RecordPage;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
@@ -29,10 +32,10 @@ final class Browse {
     /** The most that is shown of one record. */
     static final int SHOWN_BYTES_MAX = ENTRY_BYTES_MAX + (1 + 2 * HEADERS_MAX) * FIELD_BYTES_MAX;
 
-    private final ClusterQuery.Router router;
+    private final ClusterQuery.Source source;
 
-    Browse(ClusterQuery.Router router) {
-        this.router = router;
+    Browse(ClusterQuery.Source source) {
+        this.source = source;
     }
 
     /**
@@ -52,24 +55,17 @@ final class Browse {
         if (offset.isEmpty()) {
             return;
         }
-        var read =
-                new RecordCommand.Read(
-                        Partition.of(topic).storedName(),
-                        (int) segment.getAsLong(),
-                        offset.getAsLong(),
-                        READ_BYTES_MAX);
-        router.ask(read, () -> true, reply -> tell(topic, read, reply, answer));
+        var partition = new StoredTopic(Partition.of(topic).storedName(), 0);
+        var from = new CursorPosition((int) segment.getAsLong(), offset.getAsLong());
+        source.plane()
+                .compose(plane -> plane.read(partition, from, READ_BYTES_MAX, () -> true))
+                .onComplete(
+                        read -> answer.json(200, page(topic, read).encode()),
+                        failure -> refuse(Refusals.from(failure), answer));
     }
 
-    private static void tell(
-            String topic, RecordCommand.Read asked, Reply reply, HttpAnswer answer) {
-        if (reply instanceof Reply.Err err) {
-            answer.problem(statusOf(err.code()), err.code() + " " + err.message());
-        } else if (reply instanceof Reply.Batch batch) {
-            answer.json(200, page(topic, batch).encode());
-        } else {
-            answer.json(200, page(topic, none(asked)).encode());
-        }
+    private static void refuse(RefusedException refusal, HttpAnswer answer) {
+        answer.problem(statusOf(refusal.code()), refusal.code() + " " + refusal.message());
     }
 
     static int statusOf(ErrorCode code) {
@@ -79,29 +75,23 @@ final class Browse {
         return code.mayRetry() ? 503 : 404;
     }
 
-    private static Reply.Batch none(RecordCommand.Read asked) {
-        return new Reply.Batch(asked.segment(), asked.offset(), List.of());
-    }
-
-    private static JsonObject page(String topic, Reply.Batch batch) {
-        List<Buffer> all = batch.entries();
+    private static JsonObject page(String topic, RecordPage read) {
+        List<Buffer> all = read.records();
         int shown = Math.min(ENTRIES_MAX, all.size());
-        // The batch names the place behind its last entry; its entries are neighbours.
-        boolean isNextSegment = all.isEmpty();
-        long first = batch.nextOffset() - all.size();
+        long first = read.firstOffset();
         var entries = new JsonArray();
         for (int i = 0; i < shown; i++) {
             entries.add(entry(first + i, StoredRecord.decode(all.get(i))));
         }
         return new JsonObject()
                 .put("topic", topic)
-                .put("segment", batch.nextSegment())
+                .put("segment", read.next().segment())
                 .put("entries", entries)
                 .put(
                         "next",
                         new JsonObject()
-                                .put("segment", batch.nextSegment())
-                                .put("offset", isNextSegment ? batch.nextOffset() : first + shown));
+                                .put("segment", read.next().segment())
+                                .put("offset", first + shown));
     }
 
     /** Leaves out what the record does not have. */

@@ -4,15 +4,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
-import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.Listing;
 import io.walrus.node.observe.TopicPages;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -231,9 +232,10 @@ final class ClusterApi {
         private CompletionStage<Optional<Long>> from(TopicMetadata partition) {
             Optional<Long> time = number("time", 0);
             if (time.isPresent()) {
-                return query.ask(partition, new Command.PlaceAt(partition.name(), time.get()))
-                        .thenApply(reply -> expect(Reply.Place.class, partition, reply))
-                        .thenCompose(place -> offsetOf(partition, place.segment(), place.offset()));
+                return find(
+                                partition,
+                                plane -> plane.placeAt(StoredTopic.of(partition), time.get()))
+                        .thenCompose(place -> offsetOf(partition, place));
             }
             Optional<Long> segment = number("segment", 1);
             if (segment.isEmpty()) {
@@ -242,28 +244,26 @@ final class ClusterApi {
             int number = (int) Math.min(Integer.MAX_VALUE, segment.get());
             return partition.isRemoved(number)
                     ? CompletableFuture.completedStage(Optional.of(partition.startOffset()))
-                    : offsetOf(partition, number, number("offset", 0).orElse(0L));
+                    : offsetOf(
+                            partition, new CursorPosition(number, number("offset", 0).orElse(0L)));
         }
 
         private CompletionStage<Optional<Long>> offsetOf(
-                TopicMetadata partition, int segment, long offset) {
-            return query.ask(
-                            partition,
-                            new RecordCommand.OffsetOf(partition.name(), segment, offset))
-                    .thenApply(
-                            reply ->
-                                    new JsonObject(
-                                            expect(Reply.Json.class, partition, reply).text()))
-                    .thenApply(json -> Optional.of(json.getLong("offset")));
+                TopicMetadata partition, CursorPosition place) {
+            return find(partition, plane -> plane.offsetOf(StoredTopic.of(partition), place))
+                    .thenApply(Optional::of);
         }
 
-        private <R extends Reply> R expect(Class<R> type, TopicMetadata partition, Reply reply) {
-            if (type.isInstance(reply)) {
-                return type.cast(reply);
-            }
-            throw new RequestRefused(
-                    reply instanceof Reply.Err err ? Browse.statusOf(err.code()) : 503,
-                    "cannot find that place: " + query.cause(partition, reply));
+        private <T> CompletionStage<T> find(
+                TopicMetadata partition, Function<DataPlane, Future<T>> call) {
+            return query.call(partition, call)
+                    .exceptionally(
+                            failure -> {
+                                throw new RequestRefused(
+                                        Browse.statusOf(Refusals.from(failure).code()),
+                                        "cannot find that place: "
+                                                + query.cause(partition, failure));
+                            });
         }
 
         private TopicMetadata partition() {

@@ -34,7 +34,7 @@ public final class ConsoleVerticle extends VerticleBase {
     private final ConsoleOptions options;
     private final ServerSSLOptions tls;
     private final HttpReports reports;
-    private final ClusterQuery.Router router;
+    private final ClusterQuery.Source source;
     private final Supplier<AccessRules> rules;
     private final ConnectionCounts counts;
     private final MemoryBudget unsent;
@@ -50,7 +50,7 @@ public final class ConsoleVerticle extends VerticleBase {
             ConsoleOptions options,
             ServerSSLOptions tls,
             HttpReports reports,
-            ClusterQuery.Router router,
+            ClusterQuery.Source source,
             Supplier<AccessRules> rules,
             ConnectionCounts counts,
             MemoryBudget unsent) {
@@ -60,14 +60,14 @@ public final class ConsoleVerticle extends VerticleBase {
         this.options = options;
         this.tls = tls;
         this.reports = reports;
-        this.router = router;
+        this.source = source;
     }
 
     @Override
     public Future<?> start() {
         var live = new LiveFeed(vertx, reports);
-        var browse = new Browse(router);
-        ClusterQuery.Factory queries = reports.queries(router, QUERY_MILLIS);
+        var browse = new Browse(source);
+        ClusterQuery.Factory queries = reports.queries(source, QUERY_MILLIS);
         var requests =
                 new HttpRequests(
                         vertx,

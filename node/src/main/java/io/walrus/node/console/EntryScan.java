@@ -6,15 +6,16 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.ClusterQuery;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -98,8 +99,12 @@ final class EntryScan {
         if (position == limit || hasFailed || isFull() || isExhausted) {
             return CompletableFuture.completedStage(newestFirst);
         }
-        return ask(new RecordCommand.Locate(partition.name(), isBackward ? position - 1 : position))
-                .thenCompose(this::readAround)
+        long next = isBackward ? position - 1 : position;
+        return query.call(partition, plane -> plane.locate(StoredTopic.of(partition), next))
+                .handle(
+                        (place, failure) ->
+                                failure == null ? readAround(place) : notLocated(failure))
+                .thenCompose(read -> read)
                 .thenComposeAsync(done -> collect(), query.worker());
     }
 
@@ -116,40 +121,45 @@ final class EntryScan {
         return newestFirst.size() == ENTRIES_MAX || shownBytes >= SHOWN_BYTES_MAX / shares;
     }
 
-    private CompletionStage<Reply> ask(Command.OnTopic command) {
-        return query.ask(partition, new PinnedCommand(partition.id(), 0, command));
-    }
-
     /** Reads the chunk that starts, or in a backward scan ends, with the located entry. */
-    private CompletionStage<Void> readAround(Reply located) {
-        if (!(located instanceof Reply.Place next)) {
-            fail(located, query.cause(partition, located));
-            return CompletableFuture.completedStage(null);
-        }
+    private CompletionStage<Void> readAround(CursorPosition next) {
         if (partition.segment(next.segment()).filter(SegmentMetadata::isGivenUp).isPresent()) {
-            skipSegment(next, new Reply.Err(ErrorCode.GONE, "it was lost and given up"));
+            skipSegment(next, "it was lost and given up");
             return CompletableFuture.completedStage(null);
         }
         long earlier =
                 isBackward
                         ? Math.min(next.offset(), Math.min(chunkEntries, position - limit) - 1)
                         : 0;
-        var read =
-                new RecordCommand.Read(
-                        partition.name(), next.segment(), next.offset() - earlier, readBytes);
-        return ask(read)
-                .thenAcceptAsync(
-                        reply -> {
-                            if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
-                                take(batch.entries(), batch.nextOffset() - batch.entries().size());
-                            } else if (reply instanceof Reply.Err err
-                                    && err.code() == ErrorCode.GONE) {
-                                skipSegment(next, err);
+        return query.read(
+                        partition,
+                        new CursorPosition(next.segment(), next.offset() - earlier),
+                        readBytes)
+                .handleAsync(
+                        (read, failure) -> {
+                            if (failure != null) {
+                                notRead(next, Refusals.from(failure));
+                            } else if (read.records().isEmpty()) {
+                                fail("the reply has no data");
                             } else {
-                                fail(reply, query.cause(partition, next.segment(), reply));
+                                take(read.records(), read.firstOffset());
                             }
+                            return null;
                         },
                         query.worker());
+    }
+
+    private CompletionStage<Void> notLocated(Throwable failure) {
+        fail(Refusals.from(failure), query.cause(partition, failure));
+        return CompletableFuture.completedStage(null);
+    }
+
+    private void notRead(CursorPosition next, RefusedException refusal) {
+        if (refusal.code() == ErrorCode.GONE) {
+            skipSegment(next, refusal.message());
+        } else {
+            fail(refusal, query.cause(partition, next.segment(), refusal));
+        }
     }
 
     private void take(List<Buffer> entries, long firstInSegment) {
@@ -158,7 +168,7 @@ final class EntryScan {
         long first = StoredRecord.decode(entries.get(0)).topicOffset();
         long next = (isBackward ? position - 1 : position) - first;
         if (first == StoredRecord.NO_OFFSET || next < 0) {
-            fail(new Reply.Err(ErrorCode.GONE, "the partition changed during the read; try again"));
+            fail("the partition changed during the read; try again");
         } else if (next >= entries.size()) {
             chunkEntries = (int) Math.max(1, Math.min(entries.size(), (next + 1) / 2));
             readBytes = readBytesMax;
@@ -201,7 +211,7 @@ final class EntryScan {
     }
 
     /** A lost segment must not hide the entries beyond it. */
-    private void skipSegment(Reply.Place next, Reply.Err lost) {
+    private void skipSegment(CursorPosition next, String lost) {
         OptionalLong end =
                 partition
                         .segment(next.segment())
@@ -213,29 +223,30 @@ final class EntryScan {
         }
         query.problem(
                 "Skipped segment %d of %s: %s."
-                        .formatted(next.segment(), ClientTopics.nameOf(partition), lost.message()));
+                        .formatted(next.segment(), ClientTopics.nameOf(partition), lost));
         position =
                 isBackward
                         ? Math.max(limit, position - 1 - next.offset())
                         : Math.min(limit, end.getAsLong());
     }
 
-    private void fail(Reply.Err error) {
-        fail(error, error.message());
+    /** The deadline is one of a search's limits, and no problem once it has made progress. */
+    private void fail(RefusedException refusal, String cause) {
+        if (refusal.code() == ErrorCode.TIMED_OUT && !search.isEmpty() && position != origin) {
+            hasFailed = true;
+        } else {
+            fail(cause);
+        }
     }
 
-    /** The deadline is one of a search's limits, and no problem once it has made progress. */
-    private void fail(Reply reply, String cause) {
+    private void fail(String cause) {
         hasFailed = true;
-        boolean isLate = reply instanceof Reply.Err err && err.code() == ErrorCode.TIMED_OUT;
-        if (!isLate || search.isEmpty() || position == origin) {
-            query.problem(
-                    "Cannot read offset %d of %s: %s."
-                            .formatted(
-                                    isBackward ? position - 1 : position,
-                                    ClientTopics.nameOf(partition),
-                                    cause));
-        }
+        query.problem(
+                "Cannot read offset %d of %s: %s."
+                        .formatted(
+                                isBackward ? position - 1 : position,
+                                ClientTopics.nameOf(partition),
+                                cause));
     }
 
     private ObjectNode page() {

@@ -1,7 +1,6 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.Coordinator;
@@ -111,9 +110,12 @@ final class GroupCoordinator implements Coordinator {
                     .thenRun(work::signal)
                     .thenApply(stored -> Reply.ok());
         }
-        return redrive.run()
-                .thenApply(
-                        count -> new Reply.Json(new JsonObject().put("returned", count).encode()));
+        throw new IllegalArgumentException(command.verb() + " has a method of its own");
+    }
+
+    /** Sends the dead letters back, and returns their number. */
+    CompletionStage<Integer> redrive() {
+        return redrive.run();
     }
 
     /** How long ago a worker asked for entries, or null if none has asked this coordinator. */

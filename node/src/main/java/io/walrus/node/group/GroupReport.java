@@ -1,8 +1,9 @@
 package io.walrus.node.group;
 
-import io.vertx.core.json.JsonObject;
-import io.walrus.protocol.Reply;
-import java.util.OptionalLong;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,43 +46,35 @@ public record GroupReport(
         @Nullable Long lastTakeMillis,
         @Nullable Long lastAckMillis) {
 
-    /**
-     * The reply to GROUP.
-     *
-     * @param start the packed place that was requested when the group was created, if it is known
-     */
-    Reply toReply(GroupOfTopic ids, OptionalLong start) {
-        JsonObject json = toJson().put("topic_id", ids.topic().id()).put("group_id", ids.id());
-        if (lastTakeMillis != null) {
-            json.put("last_take_millis", lastTakeMillis);
-        }
-        if (lastAckMillis != null) {
-            json.put("last_ack_millis", lastAckMillis);
-        }
-        start.ifPresent(
-                place ->
-                        json.put("start_segment", PackedPlace.segment(place))
-                                .put("start_offset", PackedPlace.offset(place)));
-        return new Reply.Json(json.encode());
+    /** Adds up the partitions of a topic, at least one. The total has no place. */
+    public static GroupReport total(String topic, List<GroupReport> partitions) {
+        GroupReport first = partitions.get(0);
+        return new GroupReport(
+                topic,
+                first.group,
+                sum(partitions, GroupReport::waiting),
+                sum(partitions, GroupReport::blocked),
+                sum(partitions, GroupReport::delayed),
+                sum(partitions, GroupReport::taken),
+                sum(partitions, GroupReport::overdue),
+                sum(partitions, GroupReport::redelivered),
+                sum(partitions, GroupReport::deadLetters),
+                sum(partitions, GroupReport::missed),
+                partitions.stream().mapToLong(GroupReport::oldestMillis).max().orElse(0),
+                0,
+                0,
+                first.maxDeliveries,
+                first.deadLetterTopic,
+                first.byKey,
+                shortest(partitions.stream().map(GroupReport::lastTakeMillis)),
+                shortest(partitions.stream().map(GroupReport::lastAckMillis)));
     }
 
-    private JsonObject toJson() {
-        return new JsonObject()
-                .put("topic", topic)
-                .put("group", group)
-                .put("waiting", waiting)
-                .put("blocked", blocked)
-                .put("delayed", delayed)
-                .put("taken", taken)
-                .put("overdue", overdue)
-                .put("redelivered", redelivered)
-                .put("dead_letters", deadLetters)
-                .put("missed", missed)
-                .put("oldest_millis", oldestMillis)
-                .put("segment", segment)
-                .put("offset", offset)
-                .put("max_deliveries", maxDeliveries)
-                .put("dead_letter_topic", deadLetterTopic)
-                .put("by_key", byKey);
+    private static long sum(List<GroupReport> reports, ToLongFunction<GroupReport> count) {
+        return reports.stream().mapToLong(count).sum();
+    }
+
+    private static @Nullable Long shortest(Stream<Long> millis) {
+        return millis.filter(Objects::nonNull).min(Long::compare).orElse(null);
     }
 }

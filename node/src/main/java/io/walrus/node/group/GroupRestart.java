@@ -1,14 +1,14 @@
 package io.walrus.node.group;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.StateLoader;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,11 +30,13 @@ final class GroupRestart {
                 view.partitionsOf(partition.topicName()).stream()
                         .filter(one -> hasOwnState(view, one, group.name()))
                         .findFirst();
-        CompletionStage<Optional<JsonObject>> report =
+        CompletionStage<Optional<GroupReport>> report =
                 other.isEmpty()
                         ? CompletableFuture.completedStage(Optional.empty())
-                        : node.ask(new GroupCommand.State(other.get().name(), group.name()))
-                                .thenApply(reply -> reportIn(reply, group));
+                        : node.report(StoredTopic.of(other.get()), group.name())
+                                .map(Optional::of)
+                                .otherwise(failure -> noneOrRefused(Refusals.from(failure), group))
+                                .toCompletionStage();
         return report.thenApply(known -> atBeginning(partition, group, known));
     }
 
@@ -52,22 +54,17 @@ final class GroupRestart {
                 .noneMatch(segment -> segment.isMissing(view) || StateLoader.lacksRecords(segment));
     }
 
-    private static Optional<JsonObject> reportIn(Reply reply, GroupOfTopic group) {
-        if (reply instanceof Reply.Json json) {
-            return Optional.of(new JsonObject(json.text()));
-        }
-        var err = (Reply.Err) reply;
+    private static Optional<GroupReport> noneOrRefused(RefusedException err, GroupOfTopic group) {
         if (err.code() == ErrorCode.NO_GROUP || err.code() == ErrorCode.GONE) {
             return Optional.empty();
         }
-        throw new RefusedException(
-                ErrorCode.NO_LEADER,
+        throw Reason.PEER_UNAVAILABLE.refusal(
                 "%s could not get its settings from another partition (%s); try again"
                         .formatted(group, err.message()));
     }
 
     private static GroupState atBeginning(
-            TopicMetadata partition, GroupOfTopic group, Optional<JsonObject> report) {
+            TopicMetadata partition, GroupOfTopic group, Optional<GroupReport> report) {
         LOG.log(
                 System.Logger.Level.WARNING,
                 "The state of {0} was given up, so the group restarts at the oldest entry with {1}",
@@ -80,10 +77,7 @@ final class GroupRestart {
                 report.map(GroupSettings::of).orElse(new GroupSettings(0, deadLetters));
         long beginning = PackedPlace.of(partition.beginning());
         var state =
-                new GroupState(
-                        settings,
-                        beginning,
-                        report.filter(known -> known.getBoolean("by_key")).isPresent());
+                new GroupState(settings, beginning, report.filter(GroupReport::byKey).isPresent());
         state.apply(GroupChange.start(beginning));
         return state;
     }

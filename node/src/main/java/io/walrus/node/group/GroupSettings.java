@@ -1,7 +1,5 @@
 package io.walrus.node.group;
 
-import io.vertx.core.json.JsonObject;
-
 /**
  * What the owner of a group has chosen.
  *
@@ -11,10 +9,8 @@ import io.vertx.core.json.JsonObject;
  */
 record GroupSettings(int maxDeliveries, String deadLetters) {
 
-    /** Reads the settings from a reply to GROUP. */
-    static GroupSettings of(JsonObject report) {
-        return new GroupSettings(
-                report.getInteger("max_deliveries"), report.getString("dead_letter_topic"));
+    static GroupSettings of(GroupReport report) {
+        return new GroupSettings(report.maxDeliveries(), report.deadLetterTopic());
     }
 
     /** Whether an entry that was delivered so often is not delivered again. */

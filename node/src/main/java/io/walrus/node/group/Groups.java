@@ -1,6 +1,6 @@
 package io.walrus.node.group;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
@@ -14,6 +14,7 @@ import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
 import io.walrus.node.coordinator.Terms;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
@@ -36,7 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,10 @@ public final class Groups {
     /** What groups use of their node. */
     public interface Node extends CoordinatorNode {
 
-        void register(String topic, Consumer<Reply> answer);
+        Future<Void> register(String topic);
+
+        /** Asks the coordinator of a group in another partition for its state. */
+        Future<GroupReport> report(StoredTopic partition, String group);
 
         /** Sends a request to whichever node can answer it. The stage never fails. */
         CompletionStage<Reply> ask(Command.OnTopic request);
@@ -246,7 +250,7 @@ public final class Groups {
                                                 .isEmpty())
                         .limit(INHERITED_MAX)
                         .toList();
-        lacking.forEach(partition -> node.ask(new GroupCommand.State(partition.name(), group)));
+        lacking.forEach(partition -> node.report(StoredTopic.of(partition), group));
         return !lacking.isEmpty();
     }
 
@@ -256,11 +260,28 @@ public final class Groups {
             TopicMetadata topic,
             GroupCommand command,
             BooleanSupplier isConnected) {
+        return onCoordinator(own, topic, group -> group.answer(command, isConnected));
+    }
+
+    /** Likewise, returns the group's state. */
+    public CompletionStage<GroupStatus> status(TopicMetadata own, TopicMetadata topic) {
+        return onCoordinator(own, topic, this::status);
+    }
+
+    /** Likewise, sends the group's dead letters back and returns their number. */
+    public CompletionStage<Integer> redrive(TopicMetadata own, TopicMetadata topic) {
+        return onCoordinator(own, topic, GroupCoordinator::redrive);
+    }
+
+    private <T> CompletionStage<T> onCoordinator(
+            TopicMetadata own,
+            TopicMetadata topic,
+            Function<GroupCoordinator, CompletionStage<T>> step) {
         return coordinator(own, StoredTopic.of(topic))
                 .thenCompose(
                         group ->
                                 inherit(group, topic)
-                                        .thenCompose(ready -> answer(group, command, isConnected))
+                                        .thenCompose(ready -> step.apply(group))
                                         .exceptionallyCompose(failure -> refuse(group, failure)));
     }
 
@@ -271,30 +292,29 @@ public final class Groups {
                 || !InheritedGroups.includes(metadata.view(), partition, name)) {
             return CompletableFuture.completedFuture(null);
         }
-        return node.ask(new GroupCommand.State(partition.topicName(), name))
-                .thenCompose(reply -> inherit(group, reply));
+        return node.report(new StoredTopic(partition.topicName(), 0), name)
+                .transform(
+                        first ->
+                                first.succeeded()
+                                        ? Future.fromCompletionStage(
+                                                group.store()
+                                                        .inherit(
+                                                                GroupSettings.of(first.result()),
+                                                                first.result().byKey()))
+                                        : notInherited(group, Refusals.from(first.cause())))
+                .toCompletionStage();
     }
 
-    private static CompletionStage<Void> inherit(GroupCoordinator group, Reply first) {
-        if (first instanceof Reply.Json json) {
-            var state = new JsonObject(json.text());
-            return group.store().inherit(GroupSettings.of(state), state.getBoolean("by_key"));
-        }
-        var err = (Reply.Err) first;
-        return err.code() == ErrorCode.NO_GROUP
-                ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedStage(
-                        new RefusedException(
-                                ErrorCode.NO_LEADER,
+    private static Future<Void> notInherited(GroupCoordinator group, RefusedException first) {
+        return first.code() == ErrorCode.NO_GROUP
+                ? Future.succeededFuture()
+                : Future.failedFuture(
+                        Reason.PEER_UNAVAILABLE.refusal(
                                 "%s could not get its settings from partition 0 (%s); try again"
-                                        .formatted(group.group(), err.message())));
+                                        .formatted(group.group(), first.message())));
     }
 
-    private CompletionStage<Reply> answer(
-            GroupCoordinator group, GroupCommand command, BooleanSupplier isConnected) {
-        if (!(command instanceof GroupCommand.State)) {
-            return group.answer(command, isConnected);
-        }
+    private CompletionStage<GroupStatus> status(GroupCoordinator group) {
         return report(group)
                 .thenCompose(
                         report ->
@@ -303,7 +323,8 @@ public final class Groups {
                                         .exceptionallyCompose(Groups::unlessDiskIsFull)
                                         .thenApply(
                                                 current ->
-                                                        report.toReply(
+                                                        GroupStatus.of(
+                                                                report,
                                                                 group.group(),
                                                                 group.store()
                                                                         .with(GroupState::start))));
@@ -317,7 +338,7 @@ public final class Groups {
     }
 
     /** A final refusal, such as NO_GROUP, depends on the state just as a reply does. */
-    private static CompletionStage<Reply> refuse(GroupCoordinator group, Throwable failure) {
+    private static <T> CompletionStage<T> refuse(GroupCoordinator group, Throwable failure) {
         ErrorCode code = Refusals.of(failure).code();
         return code.mayRetry() || code.mayHaveHappened()
                 ? CompletableFuture.failedStage(failure)

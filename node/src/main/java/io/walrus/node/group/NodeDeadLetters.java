@@ -11,7 +11,6 @@ import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.RecordFormat;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -86,15 +85,9 @@ final class NodeDeadLetters implements DeadLetters {
         if (find(topic).isPresent()) {
             return CompletableFuture.completedStage(null);
         }
-        var registered = new CompletableFuture<Reply>();
-        node.register(topic, registered::complete);
-        return registered.thenCompose(
-                reply -> {
-                    if (reply instanceof Reply.Err refused) {
-                        throw new RefusedException(refused);
-                    }
-                    return copyReplicas(find(topic).orElseThrow());
-                });
+        return node.register(topic)
+                .toCompletionStage()
+                .thenCompose(created -> copyReplicas(find(topic).orElseThrow()));
     }
 
     /** A letter may become the only copy of an entry, so it needs as many replicas. */

@@ -258,7 +258,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
      * @param state what the operator needs to know if the loss cannot be recorded
      */
     private Future<Reply> giveUpThoseOf(int node, String state) {
-        return ours(plane.router().losses().giveUpThoseOf(node))
+        return ours(plane.losses().giveUpThoseOf(node))
                 .map(
                         reply ->
                                 reply instanceof Reply.Err err

@@ -1,14 +1,18 @@
 package io.walrus.node.observe;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.RecordPage;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +25,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -31,17 +34,12 @@ import java.util.function.Function;
  */
 public final class ClusterQuery {
 
-    /** Reaches the other nodes. Each request is answered once, on any thread. */
-    public interface Router {
-        /**
-         * Sends a request to whichever node can answer it.
-         *
-         * @param isWanted false once the query no longer waits for the reply
-         */
-        void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer);
+    /** This node's way to the cluster. Both methods fail while the node is not serving. */
+    public interface Source {
+        Future<DataPlane> plane();
 
-        /** Sends METRICS to one member. */
-        void askMetrics(NodeMetadata node, Consumer<Reply> answer);
+        /** Returns the figures that only a member itself knows. */
+        Future<NodeLoad> loadOf(NodeMetadata node);
     }
 
     /** The topics that the sender of a request may know of. */
@@ -55,16 +53,16 @@ public final class ClusterQuery {
 
     /** Creates queries that share a limit on the requests in flight. */
     public static final class Factory {
-        private final Router router;
+        private final Source source;
         private final NodeStatus status;
         private final long waitMillis;
 
         /** Each node has its own limit, so that one that hangs does not starve the others. */
         private final Map<Integer, ConcurrencyLimit> limits = new ConcurrentHashMap<>();
 
-        Factory(Router router, NodeStatus status, long waitMillis) {
+        Factory(Source source, NodeStatus status, long waitMillis) {
             this.status = status;
-            this.router = router;
+            this.source = source;
             this.waitMillis = waitMillis;
         }
 
@@ -88,7 +86,7 @@ public final class ClusterQuery {
     private final Scope scope;
     private final boolean seesAll;
 
-    private final Map<Long, CompletableFuture<Reply>> pending = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<?>> pending = new ConcurrentHashMap<>();
     private final AtomicLong sent = new AtomicLong();
 
     /** Guarded by this query's lock, as is {@link #problemCount}. */
@@ -121,25 +119,41 @@ public final class ClusterQuery {
     }
 
     /**
-     * Sends a request, and completes with {@code TIMED_OUT} at the deadline. Never fails.
+     * Makes a call, which fails with {@code TIMED_OUT} at the deadline.
      *
      * @param led the partition whose leader is expected to answer
      */
-    public CompletionStage<Reply> ask(TopicMetadata led, Command.OnTopic command) {
+    public <T> CompletionStage<T> call(TopicMetadata led, Function<DataPlane, Future<T>> call) {
         return send(
-                led.lastSegment().leaderNode(),
-                reply -> factory.router.ask(command, () -> !reply.isDone(), reply::complete));
+                led.lastSegment().leaderNode(), isWanted -> factory.source.plane().compose(call));
     }
 
-    /** Like {@link #ask}, for the METRICS of one member. */
-    CompletionStage<Reply> metrics(NodeMetadata node) {
-        return send(node.id(), reply -> factory.router.askMetrics(node, reply::complete));
+    /** Like {@link #call}, for a read, which is dropped if the query ends before it starts. */
+    public CompletionStage<RecordPage> read(
+            TopicMetadata partition, CursorPosition from, int bytesMax) {
+        return send(
+                partition.lastSegment().leaderNode(),
+                isWanted ->
+                        factory.source
+                                .plane()
+                                .compose(
+                                        plane ->
+                                                plane.read(
+                                                        StoredTopic.of(partition),
+                                                        from,
+                                                        bytesMax,
+                                                        isWanted)));
     }
 
-    private CompletionStage<Reply> send(int nodeId, Consumer<CompletableFuture<Reply>> request) {
-        var reply = new CompletableFuture<Reply>();
+    /** Like {@link #call}, for the figures of one member. */
+    CompletionStage<NodeLoad> loadOf(NodeMetadata node) {
+        return send(node.id(), isWanted -> factory.source.loadOf(node));
+    }
+
+    private <T> CompletionStage<T> send(int nodeId, Function<BooleanSupplier, Future<T>> request) {
+        var result = new CompletableFuture<T>();
         long number = sent.incrementAndGet();
-        pending.put(number, reply);
+        pending.put(number, result);
         if (deadline.getNow(false)) {
             expire();
         }
@@ -147,85 +161,62 @@ public final class ClusterQuery {
                 .computeIfAbsent(nodeId, node -> new ConcurrencyLimit(IN_FLIGHT_PER_NODE_MAX))
                 .run(
                         () -> {
-                            if (!reply.isDone()) {
-                                request.accept(reply);
+                            if (!result.isDone()) {
+                                request.apply(() -> !result.isDone())
+                                        .onComplete(
+                                                result::complete, result::completeExceptionally);
                             }
-                            return reply;
+                            return result;
                         });
-        return reply.whenComplete((answered, never) -> pending.remove(number));
+        return result.whenComplete((value, failure) -> pending.remove(number));
     }
 
     /**
-     * Sends a request for a JSON object, and records a problem if there is none.
+     * Like {@link #call}, but records a problem instead of failing.
      *
      * @param what completes the sentence "Cannot fetch …"
      */
-    CompletionStage<Optional<JsonObject>> json(
-            TopicMetadata led, Command.OnTopic command, String what) {
-        return expect(Reply.Json.class, led, command, what)
-                .thenApply(reply -> reply.map(json -> new JsonObject(json.text())));
+    <T> CompletionStage<Optional<T>> fetch(
+            TopicMetadata led, String what, Function<DataPlane, Future<T>> call) {
+        return fetch(led, led, what, call);
     }
 
-    /** Like {@link #json}, for any type of reply. */
-    <R extends Reply> CompletionStage<Optional<R>> expect(
-            Class<R> type, TopicMetadata led, Command.OnTopic command, String what) {
-        return ask(led, command)
-                .thenApply(
-                        reply -> {
-                            if (type.isInstance(reply)) {
-                                return Optional.of(type.cast(reply));
-                            }
-                            problem(
-                                    "Cannot fetch %s: %s."
-                                            .formatted(what, cause(led, command, reply)));
+    /** Likewise, where the node that answers also has to ask the leader of another partition. */
+    <T> CompletionStage<Optional<T>> fetch(
+            TopicMetadata led,
+            TopicMetadata other,
+            String what,
+            Function<DataPlane, Future<T>> call) {
+        return call(led, call)
+                .thenApply(Optional::of)
+                .exceptionally(
+                        failure -> {
+                            Outages outages = Outages.of(factory.status);
+                            Optional<String> outage =
+                                    outages.atLeader(led.name())
+                                            .or(() -> outages.atLeader(other.name()));
+                            problem("Cannot fetch %s: %s.".formatted(what, cause(outage, failure)));
                             return Optional.empty();
                         });
     }
 
-    /** A group's coordinator also has to ask the leader of the group's partition. */
-    private String cause(TopicMetadata led, Command.OnTopic command, Reply reply) {
-        Outages outages = Outages.of(factory.status);
-        return outages.atLeader(led.name())
-                .or(
-                        () ->
-                                command instanceof GroupCommand
-                                        ? outages.atLeader(command.topic())
-                                        : Optional.empty())
-                .filter(outage -> isUnavailable(reply))
-                .orElseGet(() -> reason(reply));
-    }
-
     /** Describes why a request to a partition's leader failed, naming a node that is down. */
-    public String cause(TopicMetadata partition, Reply reply) {
-        return Outages.of(factory.status)
-                .atLeader(partition.name())
-                .filter(outage -> isUnavailable(reply))
-                .orElseGet(() -> reason(reply));
+    public String cause(TopicMetadata partition, Throwable failure) {
+        return cause(Outages.of(factory.status).atLeader(partition.name()), failure);
     }
 
     /** Likewise, for a read of one segment. */
-    public String cause(TopicMetadata partition, int segment, Reply reply) {
-        return Outages.of(factory.status)
-                .inSegment(partition.name(), segment)
-                .filter(outage -> isUnavailable(reply))
-                .orElseGet(() -> reason(reply));
+    public String cause(TopicMetadata partition, int segment, Throwable failure) {
+        return cause(Outages.of(factory.status).inSegment(partition.name(), segment), failure);
     }
 
-    private static boolean isUnavailable(Reply reply) {
-        return reply instanceof Reply.Err err
-                && (err.code().mayRetry()
-                        || err.code().mayHaveHappened()
-                        || err.code() == ErrorCode.TIMED_OUT);
-    }
-
-    /** Describes a reply that is not the expected one. */
-    public static String reason(Reply reply) {
-        if (!(reply instanceof Reply.Err err)) {
-            return "the reply has no data";
-        }
-        return err.code() == ErrorCode.NO_COMMAND
-                ? "the node that has it runs an earlier release"
-                : err.message();
+    static String cause(Optional<String> outage, Throwable failure) {
+        RefusedException refusal = Refusals.from(failure);
+        return outage.filter(down -> refusal.code().mayRetry() || refusal.code().mayHaveHappened())
+                .orElse(
+                        refusal.is(Reason.PEER_TOO_OLD)
+                                ? "the node that has it runs an earlier release"
+                                : refusal.message());
     }
 
     /** Records why the page is incomplete, as a sentence. */
@@ -271,10 +262,10 @@ public final class ClusterQuery {
 
     private void expire() {
         var late =
-                new Reply.Err(
+                new RefusedException(
                         ErrorCode.TIMED_OUT,
                         "no reply within %,d ms".formatted(factory.waitMillis));
-        List.copyOf(pending.values()).forEach(reply -> reply.complete(late));
+        List.copyOf(pending.values()).forEach(result -> result.completeExceptionally(late));
     }
 
     /** Starts a step for each item at once, and completes with the results in the same order. */

@@ -2,17 +2,17 @@ package io.walrus.node.observe;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.group.GroupReport;
+import io.walrus.node.group.GroupStatus;
 import io.walrus.node.group.InheritedGroups;
-import io.walrus.protocol.GroupCommand;
+import io.walrus.node.storage.StoredTopic;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,28 +23,6 @@ import org.jspecify.annotations.Nullable;
  * their counts from their coordinators. An instance serves one request, on a worker thread.
  */
 public final class GroupPages {
-
-    /** The counts that are summed over partitions, with their keys in the reply to GROUP. */
-    private static final Map<String, String> COUNTS =
-            new TreeMap<>(
-                    Map.of(
-                            "waiting", "waiting",
-                            "blocked", "blocked",
-                            "delayed", "delayed",
-                            "taken", "taken",
-                            "overdue", "overdue",
-                            "redelivered", "redelivered",
-                            "deadLetters", "dead_letters",
-                            "missed", "missed"));
-
-    /** The times since the workers' last requests, of which the shortest is shown. */
-    private static final Map<String, String> AGES =
-            new TreeMap<>(
-                    Map.of(
-                            "lastTakeMillis",
-                            "last_take_millis",
-                            "lastAckMillis",
-                            "last_ack_millis"));
 
     private record Group(String topic, String name) {}
 
@@ -142,49 +120,46 @@ public final class GroupPages {
                         state -> {
                             state.ifPresent(
                                     known ->
-                                            row.put("segment", known.getInteger("segment"))
-                                                    .put("offset", known.getLong("offset")));
+                                            row.put("segment", known.segment())
+                                                    .put("offset", known.offset()));
                             return sum(row, state.stream().toList())
                                     .put("complete", state.isPresent());
                         });
     }
 
-    private CompletionStage<Optional<JsonObject>> state(TopicMetadata partition, String group) {
-        return query.json(
+    private CompletionStage<Optional<GroupReport>> state(TopicMetadata partition, String group) {
+        return query.fetch(
                 stateTopic(partition, group).orElse(partition),
-                new GroupCommand.State(partition.name(), group),
-                "group " + group + " of " + ClientTopics.nameOf(partition));
+                partition,
+                "group " + group + " of " + ClientTopics.nameOf(partition),
+                plane -> plane.group(StoredTopic.of(partition), group).map(GroupStatus::report));
     }
 
     /** Adds nothing if no coordinator has answered, so that an unknown count is not shown as 0. */
-    private ObjectNode sum(ObjectNode row, List<JsonObject> states) {
+    private ObjectNode sum(ObjectNode row, List<GroupReport> states) {
         if (states.isEmpty()) {
             return row;
         }
-        COUNTS.forEach(
-                (name, key) ->
-                        row.put(
-                                name,
-                                states.stream().mapToLong(one -> one.getLong(key, 0L)).sum()));
-        AGES.forEach(
-                (name, key) ->
-                        states.stream()
-                                .filter(one -> one.containsKey(key))
-                                .mapToLong(one -> one.getLong(key))
-                                .min()
-                                .ifPresent(millis -> row.put(name, millis)));
-        JsonObject first = states.get(0);
-        String deadLetters = first.getString("dead_letter_topic");
-        if (query.seesAll() || (deadLetters != null && query.isVisible(deadLetters))) {
-            row.put("deadLetterTopic", deadLetters);
+        GroupReport total = GroupReport.total(states.get(0).topic(), states);
+        if (total.lastTakeMillis() != null) {
+            row.put("lastTakeMillis", total.lastTakeMillis());
         }
-        return row.put(
-                        "oldestMillis",
-                        states.stream()
-                                .mapToLong(one -> one.getLong("oldest_millis", 0L))
-                                .max()
-                                .orElse(0))
-                .put("maxDeliveries", first.getInteger("max_deliveries"))
-                .put("byKey", first.getBoolean("by_key", false));
+        if (total.lastAckMillis() != null) {
+            row.put("lastAckMillis", total.lastAckMillis());
+        }
+        if (query.isVisible(total.deadLetterTopic())) {
+            row.put("deadLetterTopic", total.deadLetterTopic());
+        }
+        return row.put("waiting", total.waiting())
+                .put("blocked", total.blocked())
+                .put("delayed", total.delayed())
+                .put("taken", total.taken())
+                .put("overdue", total.overdue())
+                .put("redelivered", total.redelivered())
+                .put("deadLetters", total.deadLetters())
+                .put("missed", total.missed())
+                .put("oldestMillis", total.oldestMillis())
+                .put("maxDeliveries", total.maxDeliveries())
+                .put("byKey", total.byKey());
     }
 }

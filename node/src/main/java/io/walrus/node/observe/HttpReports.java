@@ -285,8 +285,8 @@ public final class HttpReports {
     }
 
     /** Returns the source of the queries that fetch pages from the whole cluster. */
-    public ClusterQuery.Factory queries(ClusterQuery.Router router, long waitMillis) {
-        return new ClusterQuery.Factory(router, status, waitMillis);
+    public ClusterQuery.Factory queries(ClusterQuery.Source source, long waitMillis) {
+        return new ClusterQuery.Factory(source, status, waitMillis);
     }
 
     /** Returns the partitions of a topic in order, or none if it does not exist. */

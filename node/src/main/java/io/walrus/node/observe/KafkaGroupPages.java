@@ -3,19 +3,21 @@ package io.walrus.node.observe;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.plane.KafkaGroupList;
+import io.walrus.node.plane.KafkaGroupStatus;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.KafkaLag;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.RecordCommand;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -32,9 +34,16 @@ public final class KafkaGroupPages {
      * A group as its coordinator lists it.
      *
      * @param store the partition of the offsets topic whose leader coordinates the group
-     * @param state empty if the coordinator runs an earlier release or has no Kafka port
      */
-    private record Group(String name, List<String> topics, TopicMetadata store, JsonObject state) {}
+    private record Group(KafkaGroupStatus status, TopicMetadata store) {
+        String name() {
+            return status.group().name();
+        }
+
+        List<String> topics() {
+            return status.group().topics().stream().sorted().toList();
+        }
+    }
 
     /** A topic that a group reads; empty for a group that has members but no topic. */
     private record Subscription(Group group, String topic) {}
@@ -68,7 +77,7 @@ public final class KafkaGroupPages {
                     .forEach(topic -> all.add(new Subscription(group, topic)));
             if (only == null
                     && group.topics().isEmpty()
-                    && group.state().getInteger("member_count", 0) > 0
+                    && group.status().memberCount() > 0
                     && query.seesAll()) {
                 all.add(new Subscription(group, ""));
             }
@@ -125,39 +134,40 @@ public final class KafkaGroupPages {
     }
 
     /** As on the Kafka port, the members are shown only to a token that covers all their topics. */
-    private CompletionStage<Optional<JsonObject>> members(Group group) {
-        if (group.state().isEmpty() || !group.topics().stream().allMatch(query::isVisible)) {
+    private CompletionStage<Optional<KafkaGroupStatus>> members(Group group) {
+        if (!group.status().group().isDescribed()
+                || !group.topics().stream().allMatch(query::isVisible)) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        return query.json(
-                group.store(),
-                new RecordCommand.KafkaGroup(group.store().name(), group.name()),
-                "the members of this group");
+        return query.fetch(
+                        group.store(),
+                        "the members of this group",
+                        plane -> plane.kafkaGroup(StoredTopic.of(group.store()), group.name()))
+                .thenApply(reply -> reply.flatMap(known -> known));
     }
 
-    private ObjectNode withMembers(ObjectNode page, Optional<JsonObject> reply) {
-        if (reply.isEmpty() || !reply.get().containsKey("member_count")) {
+    private ObjectNode withMembers(ObjectNode page, Optional<KafkaGroupStatus> found) {
+        if (found.isEmpty() || !found.get().group().isDescribed()) {
             return page;
         }
         ArrayNode members = page.putArray("members");
-        for (Object one : reply.get().getJsonArray("members")) {
-            var member = (JsonObject) one;
+        for (KafkaGroup.Member member : found.get().members()) {
             ObjectNode assignment =
                     members.addObject()
-                            .put("id", member.getString("id"))
-                            .put("instanceId", member.getString("instance_id"))
-                            .put("clientId", member.getString("client_id"))
-                            .put("host", member.getString("host"))
+                            .put("id", member.id())
+                            .put("instanceId", member.instanceId())
+                            .put("clientId", member.clientId())
+                            .put("host", member.host())
                             .putObject("assignment");
-            JsonObject byTopic = member.getJsonObject("assignment");
-            for (String topic : byTopic.fieldNames()) {
-                if (query.isVisible(topic)) {
-                    ArrayNode partitions = assignment.putArray(topic);
-                    byTopic.getJsonArray(topic).forEach(index -> partitions.add((Integer) index));
-                }
-            }
+            member.assignment()
+                    .forEach(
+                            (topic, partitions) -> {
+                                if (query.isVisible(topic)) {
+                                    partitions.forEach(assignment.putArray(topic)::add);
+                                }
+                            });
         }
-        int count = reply.get().getInteger("member_count");
+        int count = found.get().memberCount();
         if (members.size() < count) {
             query.problem(
                     "Only %,d of the %,d members are listed.".formatted(members.size(), count));
@@ -177,17 +187,17 @@ public final class KafkaGroupPages {
     }
 
     private CompletionStage<List<Group>> groupsIn(TopicMetadata store) {
-        return query.json(
+        return query.fetch(
                         store,
-                        new RecordCommand.KafkaGroups(store.name()),
-                        "some of the Kafka groups")
+                        "some of the Kafka groups",
+                        plane -> plane.kafkaGroups(StoredTopic.of(store)))
                 .thenApplyAsync(
-                        reply -> reply.map(json -> parse(json, store)).orElse(List.of()),
+                        reply -> reply.map(list -> listed(list, store)).orElse(List.of()),
                         query.worker());
     }
 
-    private List<Group> parse(JsonObject reply, TopicMetadata store) {
-        int omitted = reply.getInteger("omitted", 0);
+    private List<Group> listed(KafkaGroupList list, TopicMetadata store) {
+        int omitted = list.omitted();
         if (omitted > 0) {
             query.problem(
                     "Node %d coordinates %smore Kafka groups than the console can list."
@@ -195,20 +205,7 @@ public final class KafkaGroupPages {
                                     store.lastSegment().leaderNode(),
                                     query.seesAll() ? "%,d ".formatted(omitted) : ""));
         }
-        JsonObject groups = reply.getJsonObject("groups");
-        JsonObject states = reply.getJsonObject("states", new JsonObject());
-        return groups.fieldNames().stream()
-                .map(
-                        name ->
-                                new Group(
-                                        name,
-                                        groups.getJsonArray(name).stream()
-                                                .map(String::valueOf)
-                                                .sorted()
-                                                .toList(),
-                                        store,
-                                        states.getJsonObject(name, new JsonObject())))
-                .toList();
+        return list.groups().stream().map(status -> new Group(status, store)).toList();
     }
 
     private CompletionStage<ObjectNode> summary(Subscription one, int max) {
@@ -221,12 +218,12 @@ public final class KafkaGroupPages {
         ObjectNode row = JsonNodeFactory.instance.objectNode();
         row.put("group", group.name()).put("partitions", all.size());
         row.put("coordinator", group.store().lastSegment().leaderNode());
-        JsonObject state = group.state();
-        if (!state.isEmpty()) {
-            row.put("state", state.getString("state"))
-                    .put("protocol", state.getString("group_protocol"))
-                    .put("assignor", state.getString("assignor"))
-                    .put("memberCount", state.getInteger("member_count"));
+        KafkaGroup state = group.status().group();
+        if (state.isDescribed()) {
+            row.put("state", state.state())
+                    .put("protocol", state.protocol())
+                    .put("assignor", state.assignor())
+                    .put("memberCount", group.status().memberCount());
         }
         return query.each(
                         Listing.first(max, all, "Kafka group " + group.name(), query),
@@ -246,16 +243,12 @@ public final class KafkaGroupPages {
     }
 
     private CompletionStage<ObjectNode> offset(Group group, TopicMetadata partition) {
-        // The group id restricts COMMITS to one coordinator, so the others may be down.
-        var commits =
-                new PinnedCommand(
-                        partition.id(),
-                        group.store().partition() + 1L,
-                        new RecordCommand.Commits(partition.name()));
-        return query.json(
+        // Only one coordinator is asked, so the others may be down.
+        return query.fetch(
                         group.store(),
-                        commits,
-                        "the Kafka offsets of " + ClientTopics.nameOf(partition))
+                        "the Kafka offsets of " + ClientTopics.nameOf(partition),
+                        plane ->
+                                plane.commits(StoredTopic.of(partition), group.store().partition()))
                 .thenCombine(
                         TopicPages.entriesOf(query, partition),
                         (offsets, entries) -> row(group, partition, offsets, entries));
@@ -264,10 +257,10 @@ public final class KafkaGroupPages {
     private static ObjectNode row(
             Group group,
             TopicMetadata partition,
-            Optional<JsonObject> offsets,
+            Optional<Map<String, Long>> offsets,
             Optional<ReadableEntries> entries) {
         OptionalLong committed =
-                offsets.map(json -> json.getLong(group.name()))
+                offsets.map(byGroup -> byGroup.get(group.name()))
                         .map(OptionalLong::of)
                         .orElse(OptionalLong.empty());
         ObjectNode row = TopicPages.rowOf(partition);

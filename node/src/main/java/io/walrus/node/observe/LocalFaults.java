@@ -29,7 +29,7 @@ final class LocalFaults {
         add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
-        add(faults, HealthCode.REQUESTS_FAILING, node, plane.router().failing());
+        add(faults, HealthCode.REQUESTS_FAILING, node, plane.failingRequests().stuck());
         return faults;
     }
 

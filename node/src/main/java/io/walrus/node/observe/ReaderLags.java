@@ -1,19 +1,18 @@
 package io.walrus.node.observe;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
+import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -70,27 +69,27 @@ public final class ReaderLags {
     private final NodeStatus node;
     private final Supplier<List<CommittedOffset>> committed;
     private final Supplier<CompletionStage<List<KafkaGroup>>> groups;
-    private final BiConsumer<Command.OnTopic, Consumer<Reply>> router;
+    private final Function<StoredTopic, Future<OffsetRange>> offsets;
     private final ConcurrencyLimit requests = new ConcurrencyLimit(IN_FLIGHT_MAX);
 
-    /** The unanswered OFFSETS requests by partition id, which concurrent reports share. */
+    /** The unanswered requests for offsets by partition id, which concurrent reports share. */
     private final Map<Long, CompletableFuture<Optional<ReadableEntries>>> asked =
             new ConcurrentHashMap<>();
 
     /**
      * @param committed the offsets of the Kafka groups that this node coordinates
      * @param groups those groups, which may read topics in which they have committed nothing
-     * @param router answers a request on whichever node can
+     * @param offsets asks a partition's leader for its offsets
      */
     public ReaderLags(
             NodeStatus node,
             Supplier<List<CommittedOffset>> committed,
             Supplier<CompletionStage<List<KafkaGroup>>> groups,
-            BiConsumer<Command.OnTopic, Consumer<Reply>> router) {
+            Function<StoredTopic, Future<OffsetRange>> offsets) {
         this.node = node;
         this.committed = committed;
         this.groups = groups;
-        this.router = router;
+        this.offsets = offsets;
     }
 
     /** Returns the cursors of the first partitions. Never fails, but omits what it cannot read. */
@@ -213,19 +212,15 @@ public final class ReaderLags {
     }
 
     private CompletionStage<Optional<ReadableEntries>> ask(TopicMetadata partition) {
-        var answer = new CompletableFuture<Reply>();
-        router.accept(new RecordCommand.Offsets(partition.name()), answer::complete);
-        return answer.thenApply(
-                reply ->
-                        reply instanceof Reply.Json json
-                                ? Optional.of(readable(partition, new JsonObject(json.text())))
-                                : Optional.empty());
+        return offsets.apply(StoredTopic.of(partition))
+                .map(range -> Optional.of(readable(partition, range)))
+                .toCompletionStage();
     }
 
-    /** Combines a partition's metadata with its leader's reply to OFFSETS. */
-    static ReadableEntries readable(TopicMetadata partition, JsonObject offsets) {
+    /** Combines a partition's metadata with the offsets that its leader reports. */
+    static ReadableEntries readable(TopicMetadata partition, OffsetRange offsets) {
         return TopicOffsets.readable(partition, unsealed -> 0)
-                .withOffsets(offsets.getLong("start"), offsets.getLong("end"));
+                .withOffsets(offsets.start(), offsets.end());
     }
 
     private static KafkaLag lag(

@@ -6,9 +6,8 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -187,12 +186,10 @@ public final class TopicPages {
             return CompletableFuture.completedStage(cursor.place());
         }
         TopicMetadata partition = cursor.partition();
-        return query.expect(
-                        Reply.Place.class,
-                        partition,
-                        new RecordCommand.SharedCursor(partition.name()),
-                        "the shared cursor of " + ClientTopics.nameOf(partition))
-                .thenApply(reply -> reply.map(at -> new CursorPosition(at.segment(), at.offset())));
+        return query.fetch(
+                partition,
+                "the shared cursor of " + ClientTopics.nameOf(partition),
+                plane -> plane.sharedCursor(StoredTopic.of(partition)));
     }
 
     /** A cursor before the oldest entry continues there. */
@@ -201,12 +198,10 @@ public final class TopicPages {
         if (place.compareTo(partition.beginning()) <= 0) {
             return CompletableFuture.completedStage(Optional.of(partition.startOffset()));
         }
-        return query.json(
-                        partition,
-                        new RecordCommand.OffsetOf(
-                                partition.name(), place.segment(), place.offset()),
-                        "the offsets of " + ClientTopics.nameOf(partition))
-                .thenApply(reply -> reply.map(json -> json.getLong("offset")));
+        return query.fetch(
+                partition,
+                "the offsets of " + ClientTopics.nameOf(partition),
+                plane -> plane.offsetOf(StoredTopic.of(partition), place));
     }
 
     private CompletionStage<Optional<Long>> endOf(TopicMetadata partition) {
@@ -225,11 +220,12 @@ public final class TopicPages {
 
     static CompletionStage<Optional<ReadableEntries>> entriesOf(
             ClusterQuery query, TopicMetadata partition) {
-        return query.json(
-                        partition,
-                        new RecordCommand.Offsets(partition.name()),
-                        "the end of " + ClientTopics.nameOf(partition))
-                .thenApply(reply -> reply.map(json -> ReaderLags.readable(partition, json)));
+        return query.fetch(
+                partition,
+                "the end of " + ClientTopics.nameOf(partition),
+                plane ->
+                        plane.offsets(StoredTopic.of(partition))
+                                .map(offsets -> ReaderLags.readable(partition, offsets)));
     }
 
     /** Starts a row about one partition. */

@@ -3,8 +3,9 @@ package io.walrus.node.protocol;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.ClientRequests;
-import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
@@ -60,7 +61,7 @@ final class AppendBatcher {
         }
     }
 
-    private final Router router;
+    private final DataPlane plane;
     private final boolean isPeer;
     private final RequestDispatcher.Settle settle;
     private final Consumer<Runnable> onLoop;
@@ -76,12 +77,12 @@ final class AppendBatcher {
      *     from there, and the parsed bytes in front of each are overwritten
      */
     AppendBatcher(
-            Router router,
+            DataPlane plane,
             boolean isPeer,
             boolean ownsBuffers,
             RequestDispatcher.Settle settle,
             Consumer<Runnable> onLoop) {
-        this.router = router;
+        this.plane = plane;
         this.isPeer = isPeer;
         this.ownsBuffers = ownsBuffers;
         this.settle = settle;
@@ -237,7 +238,7 @@ final class AppendBatcher {
                     if (partitions > 1) {
                         answer.accept(Partition.refusal(verb, topic, partitions));
                     } else {
-                        router.append(
+                        plane.append(
                                 ClientRequests.storedName(topic),
                                 request,
                                 (count, result) -> answer.accept(replyOf(result, 0, true)));
@@ -250,7 +251,9 @@ final class AppendBatcher {
         if (isPeer || TopicName.hasPartition(topic)) {
             partitions.accept(1);
         } else {
-            router.clients().withPartitionCount(topic, refused, partitions);
+            plane.partitionCount(topic)
+                    .onComplete(
+                            partitions::accept, failure -> refused.accept(Refusals.of(failure)));
         }
     }
 
@@ -349,7 +352,7 @@ final class AppendBatcher {
                 }
                 Buffer key = keyOf(payloads.get(i));
                 if (key == null && withoutKey < 0) {
-                    withoutKey = router.clients().nextPartition(to.topic(), partitions);
+                    withoutKey = plane.nextPartition(to.topic(), partitions);
                 }
                 batches.computeIfAbsent(
                                 key == null ? withoutKey : Partitioner.ofKey(key, partitions),
@@ -365,7 +368,7 @@ final class AppendBatcher {
         }
 
         private void sendToPartition() {
-            router.append(
+            plane.append(
                     ClientRequests.storedName(to.topic()),
                     request(to, sequence, payloads, false),
                     (count, result) -> onLoop.accept(() -> settleNext(count, result)));

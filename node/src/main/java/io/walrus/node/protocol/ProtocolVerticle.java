@@ -11,7 +11,8 @@ import io.walrus.node.access.AccessRules;
 import io.walrus.node.membership.MembershipChanges;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.NodeReports;
-import io.walrus.node.routing.Router;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.routing.NativeVerbs;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -137,7 +138,8 @@ public final class ProtocolVerticle extends VerticleBase {
 
     /** What requests are brought to. */
     public record Services(
-            Router router,
+            DataPlane plane,
+            NativeVerbs verbs,
             NodeReports reports,
             MembershipChanges membership,
             Supplier<AccessRules> access,

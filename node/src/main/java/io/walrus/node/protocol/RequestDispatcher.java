@@ -5,23 +5,21 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.observe.NodeReports;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.ClientRequests;
+import io.walrus.node.routing.NativeVerbs;
 import io.walrus.node.routing.ReplyMemory;
-import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
-import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
-import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
-import io.walrus.protocol.WatchCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +28,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Passes the requests of a batch to the router and brings the replies back to the session's event
- * loop.
+ * Passes the requests of a batch to the data plane and brings the replies back to the session's
+ * event loop.
  *
  * <p>Used on the event loop; replies may come on any thread.
  */
@@ -45,7 +43,8 @@ final class RequestDispatcher {
 
     private final Context context;
     private final ProtocolVerticle.Services services;
-    private final Router router;
+    private final DataPlane plane;
+    private final NativeVerbs verbs;
     private final NodeReports reports;
     private final MemoryOwner memory = new MemoryOwner();
     private final Reservation replies;
@@ -79,7 +78,8 @@ final class RequestDispatcher {
         this.context = context;
         this.services = services;
         this.gate = gate;
-        this.router = services.router();
+        this.plane = services.plane();
+        this.verbs = services.verbs();
         this.reports = services.reports();
     }
 
@@ -201,12 +201,12 @@ final class RequestDispatcher {
     private void begin(
             Verb.Group group, List<Request> requests, Settle settle, Runnable afterwards) {
         if (group == Verb.Group.APPEND) {
-            new AppendBatcher(router, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
+            new AppendBatcher(plane, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
                     .start(requests);
             return;
         }
         if (group == Verb.Group.SHARED_CURSOR && !isPeer) {
-            router.askInOrder(
+            verbs.answerInOrder(
                     onTopics(requests),
                     () -> !isLeft,
                     (reply, index) -> deliver(index, reply, settle, afterwards));
@@ -251,7 +251,6 @@ final class RequestDispatcher {
         }
         var command = (Command) request;
         switch (command.verb()) {
-            case REGISTER -> register(((Command.Register) command).topic(), answer);
             case STATE -> state(((Command.State) command).topic(), answer);
             case METRICS -> report(reports::metrics, answer);
             case HEALTH ->
@@ -287,14 +286,11 @@ final class RequestDispatcher {
                     services.membership()
                             .upgrade(((Command.Upgrade) command).level())
                             .onSuccess(answer::accept);
-            case FACTOR -> router.setReplicas((Command.Factor) command, answer);
-            case KEEPALL -> router.keepAll((Command.KeepAll) command, answer);
-            case WATCH -> answer.accept(router.watch((WatchCommand) command));
+
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
-            case CATALOG, RESTORE, LOAD -> router.backup((BackupCommand) command, isPeer, answer);
-            case MISSING, GIVEUP -> router.losses().answer((LossCommand) command, answer);
+
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
-            default -> route((Command.OnTopic) command, answer);
+            default -> route(command, answer);
         }
     }
 
@@ -316,33 +312,19 @@ final class RequestDispatcher {
         return new Reply.Err(ErrorCode.INTERNAL, "cannot build the report: " + failure);
     }
 
-    private void route(Command.OnTopic command, Consumer<Reply> answer) {
-        if (isPeer) {
-            router.ask(command, true, () -> !isLeft, answer);
-        } else {
-            router.clients().ask(command, () -> !isLeft, answer);
-        }
-    }
-
-    /** A partition cannot be created by its name, but it is no error if it exists. */
-    private void register(String topic, Consumer<Reply> answer) {
-        if (TopicName.hasPartition(topic)) {
-            router.whenKnown(
-                    ClientRequests.storedName(topic), answer, () -> answer.accept(Reply.ok()));
-        } else {
-            router.register(topic, answer);
-        }
+    private void route(Command command, Consumer<Reply> answer) {
+        verbs.answer(command, isPeer, () -> !isLeft, answer);
     }
 
     private void state(String topic, Consumer<Reply> answer) {
-        router.whenKnown(
-                ClientRequests.storedName(topic),
-                answer,
-                () ->
-                        answer.accept(
+        plane.partitionCount(ClientRequests.storedName(topic))
+                .map(
+                        known ->
                                 reports.state(topic)
                                         .<Reply>map(Reply.Json::new)
-                                        .orElseGet(() -> Reply.Err.unknownTopic(topic))));
+                                        .orElseGet(() -> Reply.Err.unknownTopic(topic)))
+                .otherwise(Refusals::of)
+                .onSuccess(answer::accept);
     }
 
     private Reply introduce(String token) {

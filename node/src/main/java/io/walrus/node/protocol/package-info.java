@@ -1,6 +1,6 @@
 /**
- * Connections of clients and other nodes: parses requests, passes them to the router, and writes
- * the replies.
+ * Connections of clients and other nodes: parses requests, passes them to the data plane, and
+ * writes the replies.
  *
  * <p>{@link io.walrus.node.protocol.ProtocolVerticle} is the entry point; there is one instance for
  * each event loop, all on one port. A session belongs to the event loop of its connection. Replies

@@ -43,8 +43,6 @@ public final class ReplicaRequests {
     /** A copy that takes longer goes on behind its answer. */
     private static final long COPY_MILLIS = 500;
 
-    private static final String COPYING = " is copying ";
-
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -228,18 +226,7 @@ public final class ReplicaRequests {
     }
 
     private Reply copying(StoredSegment held) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER,
-                "node %d%s%s and has %d entries so far; try again"
-                        .formatted(self.nodeId(), COPYING, held, copier.copied(held)));
-    }
-
-    /**
-     * Whether an answer to COPY says that the copy continues. Its text changes as the copy
-     * advances.
-     */
-    static boolean isStillCopying(Reply.Err answer) {
-        return answer.code() == ErrorCode.NO_LEADER && answer.message().contains(COPYING);
+        return Refusals.copying(self.nodeId(), held, copier.copied(held)).reply();
     }
 
     public void raw(TopicMetadata topic, Command.Raw request, Consumer<Reply> answer) {

@@ -2,6 +2,7 @@ package io.walrus.node.replica;
 
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
@@ -143,7 +144,7 @@ final class SealQuorum {
     private void refused(Replica target, Throwable failure) {
         Reply.Err err = Refusals.of(failure);
         boolean isNews = !err.message().equals(lastAnswers.put(target, err.message()));
-        if (ReplicaRequests.isStillCopying(err)) {
+        if (new RefusedException(err).is(Reason.COPYING)) {
             if (isNews) {
                 work.progressed();
             }

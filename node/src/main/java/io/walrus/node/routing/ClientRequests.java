@@ -18,7 +18,6 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /**
  * Translates the names that clients use into stored names. For a client, {@code orders} is a whole
@@ -38,12 +37,11 @@ public final class ClientRequests {
     private final Router router;
     private final MetadataService metadata;
     private final WholeTopics wholeTopics;
-    private final PartitionTurns appendTurns = new PartitionTurns();
 
-    ClientRequests(Router router, MetadataService metadata) {
+    ClientRequests(Router router, LongPolls longPolls, MetadataService metadata) {
         this.router = router;
         this.metadata = metadata;
-        this.wholeTopics = new WholeTopics(router, metadata);
+        this.wholeTopics = new WholeTopics(router, longPolls, metadata);
     }
 
     /** Returns the stored name of the partition that a valid name addresses, or begins with. */
@@ -51,22 +49,8 @@ public final class ClientRequests {
         return name.endsWith("@0") ? name.substring(0, name.length() - 2) : name;
     }
 
-    /**
-     * Reports the number of a topic's partitions, after asking the cluster if this node does not
-     * know the topic. Calls for one topic are answered in order.
-     */
-    public void withPartitionCount(
-            String topic, Consumer<? super Reply.Err> refused, IntConsumer count) {
-        router.whenKnown(topic, refused, () -> count.accept(partitionCount(topic)));
-    }
-
-    /** Returns the partition for the next entries that have no key. */
-    public int nextPartition(String topic, int partitions) {
-        return appendTurns.next(topic, partitions);
-    }
-
     /** Answers a client's request other than an append, REGISTER or STATE. */
-    public void ask(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    void ask(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
         if (sent.unpinned() instanceof GroupCommand.OfSettings set) {
             checkDeadLetters(set.settings(), answer, () -> route(sent, isConnected, answer));
         } else {
@@ -94,7 +78,8 @@ public final class ClientRequests {
                                         }
                                     });
         } else {
-            router.whenKnown(name, answer, () -> askTopic(sent, isConnected, answer));
+            router.whenKnown(
+                    name, Answer.of(answer)::refuse, () -> askTopic(sent, isConnected, answer));
         }
     }
 

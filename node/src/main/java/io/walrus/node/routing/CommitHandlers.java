@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicKind;
@@ -8,6 +9,11 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.GroupSettings;
+import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.plane.KafkaGroupCodecs;
+import io.walrus.node.plane.KafkaGroupList;
+import io.walrus.node.plane.KafkaGroupStatus;
+import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -15,14 +21,14 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Answers the requests about Kafka groups. COMMITS and KREADERS ask the coordinator of each
@@ -54,32 +60,104 @@ final class CommitHandlers {
         Partition partition = Partition.of(topic.name());
         gather(
                 topic,
-                commits,
                 request,
-                index -> offsets.offsetsIn(index, partition).thenApply(CommitHandlers::toReply));
+                KafkaGroupCodecs.COMMITS,
+                index ->
+                        offsets.offsetsIn(index, partition)
+                                .thenApply(
+                                        all ->
+                                                byName(
+                                                        all.stream(),
+                                                        CommittedOffset::group,
+                                                        CommittedOffset::offset)));
     }
 
     void readers(TopicMetadata topic, RecordCommand.KafkaReaders readers, RoutedRequest request) {
         gather(
                 topic,
-                readers,
                 request,
+                KafkaGroupCodecs.READERS,
                 index ->
                         offsets.groupsIn(index)
                                 .thenApply(
-                                        groups ->
-                                                KafkaGroupReplies.readers(
-                                                        groups, topic.topicName())));
+                                        all ->
+                                                byName(
+                                                        all.stream()
+                                                                .filter(
+                                                                        group ->
+                                                                                group.topics()
+                                                                                        .contains(
+                                                                                                topic
+                                                                                                        .topicName())),
+                                                        KafkaGroup::name,
+                                                        KafkaGroupStatus::of)));
+    }
+
+    void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
+        onCoordinator(
+                own,
+                request,
+                KafkaGroupCodecs.LIST,
+                index ->
+                        offsets.groupsIn(index)
+                                .thenApply(
+                                        all ->
+                                                new KafkaGroupList(
+                                                        all.stream()
+                                                                .map(KafkaGroupStatus::of)
+                                                                .toList(),
+                                                        0)));
+    }
+
+    void group(TopicMetadata own, RecordCommand.KafkaGroup asked, RoutedRequest request) {
+        onCoordinator(
+                own,
+                request,
+                KafkaGroupCodecs.MEMBERS,
+                index ->
+                        offsets.groupsIn(index)
+                                .thenApply(
+                                        all ->
+                                                all.stream()
+                                                        .filter(
+                                                                group ->
+                                                                        group.name()
+                                                                                .equals(
+                                                                                        asked
+                                                                                                .group()))
+                                                        .findFirst()
+                                                        .map(KafkaGroupStatus::of)));
+    }
+
+    void configs(TopicMetadata own, RecordCommand.KafkaConfigs configs, RoutedRequest request) {
+        if (GroupSettings.asksForList(configs)) {
+            onCoordinator(
+                    own,
+                    request,
+                    KafkaGroupCodecs.CONFIGURED,
+                    index -> offsets.stored(index).thenCompose(GroupSettings::list));
+        } else {
+            onCoordinator(
+                    own,
+                    request,
+                    KafkaGroupCodecs.CONFIGS,
+                    index ->
+                            offsets.stored(index)
+                                    .thenCompose(
+                                            stored ->
+                                                    GroupSettings.apply(
+                                                            configs, stored, metadata)));
+        }
     }
 
     /**
      * @param here returns the groups in one partition of the offsets topic, on its coordinator
      */
-    private void gather(
+    private <V> void gather(
             TopicMetadata topic,
-            RecordCommand command,
             RoutedRequest request,
-            IntFunction<CompletionStage<Reply>> here) {
+            ReplyCodec<Map<String, V>> codec,
+            IntFunction<CompletionStage<Map<String, V>>> here) {
         long part = request.pin().groupId();
         if (part > CommittedOffsets.PARTITIONS) {
             request.answer()
@@ -89,58 +167,39 @@ final class CommitHandlers {
                                     "expected a group id of at most %d with %s, got %d; use 0"
                                             .formatted(
                                                     CommittedOffsets.PARTITIONS,
-                                                    command.verb(),
+                                                    request.command().verb(),
                                                     part)));
         } else if (part > 0) {
-            askCoordinator((int) part - 1, request, here);
+            CommittedOffsets.partition(metadata.view(), (int) part - 1)
+                    .ifPresentOrElse(
+                            own -> onCoordinator(own, request, codec, here),
+                            () -> forwarder.answer(request, CommittedOffsets.unknownTopic()));
         } else if (hasOffsetsTopic()) {
-            askAll(topic, command, request);
+            askAll(topic, request, codec);
         } else {
             // Another node may just have created the topic and acknowledged a commit.
-            metadata.catchUp()
-                    .thenAccept(
-                            isUpToDate -> {
+            Refusals.caughtUp(metadata)
+                    .onComplete(
+                            caughtUp -> {
                                 if (hasOffsetsTopic()) {
-                                    askAll(topic, command, request);
+                                    askAll(topic, request, codec);
                                 } else {
-                                    forwarder.answer(
+                                    forwarder.complete(
                                             request,
-                                            isUpToDate
-                                                    ? new Reply.Json("{}")
-                                                    : Refusals.unreachable());
+                                            codec,
+                                            caughtUp.succeeded()
+                                                    ? Future.succeededFuture(Map.of())
+                                                    : Future.failedFuture(caughtUp.cause()));
                                 }
                             });
         }
     }
 
-    void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
-        onCoordinator(own, request, offsets::groupsIn, KafkaGroupReplies::list);
-    }
-
-    void group(TopicMetadata own, RecordCommand.KafkaGroup group, RoutedRequest request) {
-        onCoordinator(
-                own,
-                request,
-                offsets::groupsIn,
-                groups -> KafkaGroupReplies.describe(groups, group.group()));
-    }
-
-    void configs(TopicMetadata own, RecordCommand.KafkaConfigs configs, RoutedRequest request) {
-        onCoordinator(
-                own,
-                request,
-                index ->
-                        offsets.stored(index)
-                                .thenCompose(
-                                        stored -> GroupSettings.answer(configs, stored, metadata)),
-                reply -> reply);
-    }
-
     private <T> void onCoordinator(
             TopicMetadata own,
             RoutedRequest request,
-            IntFunction<CompletionStage<T>> here,
-            Function<T, Reply> wording) {
+            ReplyCodec<T> codec,
+            IntFunction<CompletionStage<T>> here) {
         if (own.kind() != TopicKind.KAFKA_OFFSETS) {
             request.answer()
                     .accept(
@@ -153,61 +212,52 @@ final class CommitHandlers {
         forwarder.toLeader(
                 request,
                 own,
-                () -> forwarder.answer(request, here.apply(own.partition()), wording));
+                () ->
+                        forwarder.complete(
+                                request,
+                                codec,
+                                Future.fromCompletionStage(here.apply(own.partition()))));
     }
 
     private boolean hasOffsetsTopic() {
         return CommittedOffsets.partition(metadata.view(), 0).isPresent();
     }
 
-    private void askAll(TopicMetadata topic, RecordCommand command, RoutedRequest request) {
-        var replies = new ArrayList<CompletableFuture<Reply>>();
+    /** Fails if any coordinator does, since retention relies on a complete answer. */
+    private <V> void askAll(
+            TopicMetadata topic, RoutedRequest request, ReplyCodec<Map<String, V>> codec) {
+        var parts = new ArrayList<Future<Map<String, V>>>();
         for (int part = 1; part <= CommittedOffsets.PARTITIONS; part++) {
-            var reply = new CompletableFuture<Reply>();
-            replies.add(reply);
+            Promise<Map<String, V>> groups = Promise.promise();
+            parts.add(groups.future());
             handlers.accept(
                     new RoutedRequest(
-                            new PinnedCommand(topic.id(), part, command),
+                            new PinnedCommand(topic.id(), part, request.command()),
                             false,
                             request.deadlineNanos(),
                             request.isConnected(),
-                            reply::complete));
+                            Answer.to(groups, codec)));
         }
-        CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
-                .minimalCompletionStage()
-                .thenApply(all -> merge(replies.stream().map(CompletableFuture::join).toList()))
-                .exceptionally(Refusals::of)
-                .thenAccept(request.answer());
+        request.answer()
+                .completeWith(
+                        codec,
+                        Future.join(parts)
+                                .map(
+                                        all ->
+                                                byName(
+                                                        parts.stream()
+                                                                .flatMap(
+                                                                        part ->
+                                                                                part
+                                                                                        .result()
+                                                                                        .entrySet()
+                                                                                        .stream()),
+                                                        Map.Entry::getKey,
+                                                        Map.Entry::getValue)));
     }
 
-    /** Returns the first error if there is one, since retention relies on a complete answer. */
-    private static Reply merge(List<Reply> replies) {
-        var byGroup = new TreeMap<String, Object>();
-        for (Reply reply : replies) {
-            if (!(reply instanceof Reply.Json json)) {
-                return reply;
-            }
-            byGroup.putAll(new JsonObject(json.text()).getMap());
-        }
-        return new Reply.Json(new JsonObject(byGroup).encode());
-    }
-
-    private void askCoordinator(
-            int index, RoutedRequest request, IntFunction<CompletionStage<Reply>> here) {
-        Optional<TopicMetadata> own = CommittedOffsets.partition(metadata.view(), index);
-        if (own.isEmpty()) {
-            forwarder.answer(request, CommittedOffsets.unknownTopic());
-            return;
-        }
-        forwarder.toLeader(
-                request,
-                own.get(),
-                () -> forwarder.answer(request, here.apply(index), reply -> reply));
-    }
-
-    private static Reply toReply(List<CommittedOffset> offsets) {
-        var byGroup = new JsonObject();
-        offsets.forEach(offset -> byGroup.put(offset.group(), offset.offset()));
-        return new Reply.Json(byGroup.encode());
+    private static <T, V> Map<String, V> byName(
+            Stream<T> groups, Function<T, String> name, Function<T, V> value) {
+        return groups.collect(Collectors.toMap(name, value, (first, last) -> last, TreeMap::new));
     }
 }

@@ -5,15 +5,12 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.storage.CursorLogs;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,21 +33,15 @@ final class CursorRepair {
 
     private final MetadataService metadata;
     private final CursorLogs logs;
-    private final Function<Command.OnTopic, CompletionStage<Reply>> router;
+    private final DataPlane plane;
     private final SerialTask repairs = new SerialTask(this::repairAll);
     private final Ticker ticker = new Ticker(this::tick);
     private volatile boolean isStopped;
 
-    /**
-     * @param router sends a request to whichever node can answer it
-     */
-    CursorRepair(
-            MetadataService metadata,
-            CursorLogs logs,
-            Function<Command.OnTopic, CompletionStage<Reply>> router) {
+    CursorRepair(MetadataService metadata, CursorLogs logs, DataPlane plane) {
         this.metadata = metadata;
         this.logs = logs;
-        this.router = router;
+        this.plane = plane;
         logs.whenDamaged(ticker::request);
     }
 
@@ -106,18 +97,16 @@ final class CursorRepair {
                 view.featureLevel() >= FeatureLevel.REPLICAS
                         ? known.get().lastSegment().number()
                         : 0;
-        return router.apply(
-                        new PinnedCommand(
-                                topic.id(), 0, new RecordCommand.SharedCursor(topic.name())))
+        return plane.sharedCursor(topic)
+                .toCompletionStage()
                 .thenCompose(
-                        reply ->
-                                reply instanceof Reply.Place place && topic.isIn(metadata.view())
+                        place ->
+                                topic.isIn(metadata.view())
                                         ? replace(topic, term, place)
                                         : CompletableFuture.completedStage(null));
     }
 
-    private CompletionStage<Void> replace(StoredTopic topic, int term, Reply.Place leaders) {
-        var place = new CursorPosition(leaders.segment(), leaders.offset());
+    private CompletionStage<Void> replace(StoredTopic topic, int term, CursorPosition place) {
         return logs.repair(topic, term, place)
                 .thenRun(
                         () ->

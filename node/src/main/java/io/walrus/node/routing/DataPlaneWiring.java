@@ -12,6 +12,8 @@ import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReaderPositions;
 import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
@@ -38,6 +40,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.topic.TopicChanges;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import java.util.List;
@@ -49,8 +52,8 @@ import java.util.function.Supplier;
 
 /**
  * Creates and connects everything between a node's connections and its store. Requests enter
- * through {@link #router}, and time and metadata changes through {@link #maintenance}. The other
- * methods serve operators. Any thread may call; nothing blocks.
+ * through {@link #dataPlane} and {@link #verbs}, and time and metadata changes through {@link
+ * #maintenance}. The other methods serve operators. Any thread may call; nothing blocks.
  */
 public final class DataPlaneWiring {
 
@@ -69,6 +72,9 @@ public final class DataPlaneWiring {
     private final Rebalancer rebalancer;
     private final RequestHandlers handlers;
     private final Router router;
+    private final DataPlane dataPlane;
+    private final NativeVerbs verbs;
+    private final Losses losses;
     private final RecordReads recordReads;
     private final Waiters waiters;
     private final Watches watches;
@@ -125,7 +131,11 @@ public final class DataPlaneWiring {
 
         var appends = new AppendRouter(self, metadata, store, peers, waiters, clockNanos);
         var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
-        this.router = new Router(metadata, appends, changes, this::handlers, options, scheduler);
+        this.router =
+                new Router(
+                        metadata, appends, request -> handlers().run(request), options, scheduler);
+        this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin());
+        this.losses = new Losses(metadata);
 
         var reads = new SegmentReader(self, metadata, store, peers);
         this.replication =
@@ -143,7 +153,7 @@ public final class DataPlaneWiring {
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
-        var groupNode = new GroupNode(router, metadata, rollover, cursors, reads, gate);
+        var groupNode = new GroupNode(router, dataPlane, metadata, rollover, cursors, reads, gate);
         this.coordinators =
                 new CoordinatorRuntime(
                         self, metadata, groupNode, scheduler, Runtime.getRuntime().maxMemory() / 4);
@@ -159,11 +169,8 @@ public final class DataPlaneWiring {
                         store.clock()::latestMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);
-        var readers =
-                new Readers(
-                        cursors::position,
-                        router::groupPositions,
-                        new CommittedPositions(router, metadata)::of);
+        var positions = new ReaderPositions(dataPlane, metadata);
+        var readers = new Readers(cursors::position, positions::ofGroups, positions::ofKafkaGroups);
         this.survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
@@ -202,7 +209,7 @@ public final class DataPlaneWiring {
                         cursors,
                         rollover,
                         groups,
-                        router.outcomes(),
+                        router.failing(),
                         waiters,
                         watches,
                         scheduler);
@@ -226,6 +233,8 @@ public final class DataPlaneWiring {
                         retention,
                         new ReplyMemory(memory),
                         clockNanos);
+
+        this.verbs = new NativeVerbs(router, dataPlane, metadata, changes, handlers, losses);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
@@ -255,8 +264,7 @@ public final class DataPlaneWiring {
                                 replication,
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover),
-                                new CursorRepair(
-                                        metadata, store.replicas().cursors(), groupNode::ask),
+                                new CursorRepair(metadata, store.replicas().cursors(), dataPlane),
                                 rebalancer),
                         new Maintenance.Requests(appends, waiters, cursors, groups, coordinators));
 
@@ -267,6 +275,24 @@ public final class DataPlaneWiring {
                     waiters.signal(Waiters.Event.ENTRIES, topic.name());
                     retention.onAppended(topic.name());
                 });
+    }
+
+    public DataPlane dataPlane() {
+        return dataPlane;
+    }
+
+    public NativeVerbs verbs() {
+        return verbs;
+    }
+
+    /** Gives up missing segments. */
+    public Losses losses() {
+        return losses;
+    }
+
+    /** The partitions on which the requests of this node's clients keep failing. */
+    public FailingRequests failingRequests() {
+        return router.failing();
     }
 
     public Router router() {
@@ -381,6 +407,7 @@ public final class DataPlaneWiring {
         return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
     }
 
+    /** The handlers are created last, because groups send their own requests through the router. */
     private RequestHandlers handlers() {
         return handlers;
     }

@@ -1,7 +1,9 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.Future;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -76,6 +78,13 @@ public final class FailingRequests {
             }
             answer.accept(reply);
         };
+    }
+
+    /** Likewise for a typed call, which must just have started. */
+    <T> Future<T> watch(Command.OnTopic command, Future<T> call) {
+        Consumer<Reply> outcome = watch(command, reply -> {});
+        return call.andThen(
+                ended -> outcome.accept(ended.failed() ? Refusals.of(ended.cause()) : Reply.ok()));
     }
 
     /** Ends the streak of an operation. This allocates nothing unless requests are failing. */

@@ -1,6 +1,6 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonArray;
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -11,13 +11,19 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.TopicChanges;
+import io.walrus.node.topic.TopicLookup;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -82,14 +88,27 @@ final class GroupHandlers {
 
     private void toCoordinator(
             TopicMetadata own, TopicMetadata topic, GroupCommand command, RoutedRequest request) {
-        forwarder.toLeader(
-                request,
-                own,
-                () ->
-                        forwarder.answer(
-                                request,
-                                groups.answer(own, topic, command, () -> !request.isAbandoned()),
-                                reply -> reply));
+        forwarder.toLeader(request, own, () -> answerHere(own, topic, command, request));
+    }
+
+    private void answerHere(
+            TopicMetadata own, TopicMetadata topic, GroupCommand command, RoutedRequest request) {
+        if (command instanceof GroupCommand.State) {
+            forwarder.complete(
+                    request,
+                    ReplyCodecs.GROUP,
+                    Future.fromCompletionStage(groups.status(own, topic)));
+        } else if (command instanceof GroupCommand.Redrive) {
+            forwarder.complete(
+                    request,
+                    ReplyCodecs.REDRIVEN,
+                    Future.fromCompletionStage(groups.redrive(own, topic)).map(Integer::longValue));
+        } else {
+            forwarder.answer(
+                    request,
+                    groups.answer(own, topic, command, () -> !request.isAbandoned()),
+                    reply -> reply);
+        }
     }
 
     /** Checks the place, and that every member will be able to read the stored move. */
@@ -172,25 +191,25 @@ final class GroupHandlers {
     }
 
     private void create(TopicMetadata topic, GroupCommand command, RoutedRequest request) {
-        changes.register(
-                nameOf(topic, command),
-                reply -> {
-                    Optional<TopicMetadata> own = metadata.view().topic(nameOf(topic, command));
-                    if (reply instanceof Reply.Err) {
-                        forwarder.answer(request, reply);
-                    } else if (own.isEmpty()) {
-                        forwarder.answer(request, changedMeanwhile(command));
-                    } else if (!(command instanceof GroupCommand.OfSettings)
-                            && InheritedGroups.inFirstPartition(
-                                            metadata.view(), topic, command.group())
-                                    .isEmpty()) {
-                        // The group was deleted in all partitions while this one was inheriting it.
-                        changes.delete(
-                                own.get(), deleted -> request.answer().accept(noGroup(command)));
-                    } else {
-                        toCoordinator(own.get(), topic, command, request);
-                    }
-                });
+        changes.register(nameOf(topic, command))
+                .onComplete(
+                        created -> answerCreated(topic, command, request),
+                        failure -> forwarder.refuse(request, failure));
+    }
+
+    private void answerCreated(TopicMetadata topic, GroupCommand command, RoutedRequest request) {
+        Optional<TopicMetadata> own = metadata.view().topic(nameOf(topic, command));
+        if (own.isEmpty()) {
+            forwarder.refuse(request, changedMeanwhile(command));
+        } else if (!(command instanceof GroupCommand.OfSettings)
+                && InheritedGroups.inFirstPartition(metadata.view(), topic, command.group())
+                        .isEmpty()) {
+            // The group was deleted in all partitions while this one was inheriting it.
+            changes.delete(own.get())
+                    .onComplete(deleted -> request.answer().accept(noGroup(command)));
+        } else {
+            toCoordinator(own.get(), topic, command, request);
+        }
     }
 
     void delete(TopicMetadata topic, GroupCommand.Delete delete, RoutedRequest request) {
@@ -210,31 +229,27 @@ final class GroupHandlers {
                 topic,
                 delete,
                 request,
-                own -> changes.delete(own, reply -> forwarder.answer(request, reply)),
+                own -> forwarder.complete(request, ReplyCodecs.DONE, changes.delete(own)),
                 () -> request.answer().accept(noGroup(delete)));
     }
 
     void names(TopicMetadata topic, GroupCommand.Names names, RoutedRequest request) {
-        metadata.catchUp()
-                .thenAccept(
-                        isUpToDate ->
-                                forwarder.answer(
-                                        request,
-                                        isUpToDate ? namesOf(topic) : Refusals.unreachable()));
+        forwarder.complete(
+                request,
+                ReplyCodecs.NAMES,
+                Refusals.caughtUp(metadata).map(current -> namesOf(topic)));
     }
 
-    private Reply namesOf(TopicMetadata topic) {
+    private List<String> namesOf(TopicMetadata topic) {
         ClusterMetadata view = metadata.view();
         long firstId = view.topic(topic.topicName()).orElse(topic).id();
-        var names = new JsonArray();
-        Stream.concat(
+        return Stream.concat(
                         GroupTopic.namesIn(view, topic.id()),
                         GroupTopic.namesIn(view, firstId)
                                 .filter(group -> InheritedGroups.includes(view, topic, group)))
                 .distinct()
                 .sorted()
-                .forEach(names::add);
-        return new Reply.Json(names.encode());
+                .toList();
     }
 
     /** A group may just have been created on another node. */
@@ -249,13 +264,13 @@ final class GroupHandlers {
                 name,
                 answer -> {
                     if (answer == TopicLookup.Answer.NOBODY_KNOWS) {
-                        forwarder.answer(request, Refusals.unreachable());
+                        forwarder.refuse(request, Refusals.noQuorum());
                         return;
                     }
                     Optional<TopicMetadata> own = metadata.view().topic(name);
                     long meant = request.pin().groupId();
                     if (meant != 0 && own.filter(found -> found.id() == meant).isEmpty()) {
-                        forwarder.answer(request, changedMeanwhile(command));
+                        forwarder.refuse(request, changedMeanwhile(command));
                     } else {
                         own.ifPresentOrElse(goOn, otherwise);
                     }
@@ -263,9 +278,8 @@ final class GroupHandlers {
     }
 
     /** The retry checks the request against the newer metadata. */
-    private static Reply changedMeanwhile(GroupCommand command) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER,
+    private static RefusedException changedMeanwhile(GroupCommand command) {
+        return Reason.CHANGED.refusal(
                 "group %s of %s was deleted during the request; try again"
                         .formatted(command.group(), command.topic()));
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -11,7 +12,10 @@ import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.group.EntrySource;
+import io.walrus.node.group.GroupReport;
+import io.walrus.node.group.GroupStatus;
 import io.walrus.node.group.Groups;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.Rollover;
@@ -25,12 +29,12 @@ import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 
 /** What groups use of their node, by the ways of all other requests. */
 final class GroupNode implements Groups.Node {
 
     private final Router router;
+    private final DataPlane plane;
     private final MetadataService metadata;
     private final Rollover rollover;
     private final SharedCursors cursors;
@@ -39,12 +43,14 @@ final class GroupNode implements Groups.Node {
 
     GroupNode(
             Router router,
+            DataPlane plane,
             MetadataService metadata,
             Rollover rollover,
             SharedCursors cursors,
             SegmentReader reads,
             WriteGate gate) {
         this.router = router;
+        this.plane = plane;
         this.metadata = metadata;
         this.rollover = rollover;
         this.cursors = cursors;
@@ -54,12 +60,17 @@ final class GroupNode implements Groups.Node {
 
     @Override
     public void append(String topic, AppendRequest request, AppendListener listener) {
-        router.append(topic, request, listener);
+        plane.append(topic, request, listener);
     }
 
     @Override
-    public void register(String topic, Consumer<Reply> answer) {
-        router.register(topic, answer);
+    public Future<Void> register(String topic) {
+        return plane.register(topic);
+    }
+
+    @Override
+    public Future<GroupReport> report(StoredTopic partition, String group) {
+        return plane.group(partition, group).map(GroupStatus::report);
     }
 
     @Override

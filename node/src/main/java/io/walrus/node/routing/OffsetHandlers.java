@@ -1,12 +1,16 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
+import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -53,16 +57,19 @@ final class OffsetHandlers {
         atEnd(
                 topic,
                 request,
-                count ->
-                        place.offset() <= count
-                                ? new Reply.Place(place.segment(), place.offset())
-                                : new Reply.Err(
-                                        ErrorCode.BAD_REQUEST,
-                                        "the offset must not be beyond the end of %s, which is %d, got %d"
-                                                .formatted(
-                                                        topic.name(),
-                                                        wanted - place.offset() + count,
-                                                        wanted)));
+                ReplyCodecs.PLACE,
+                count -> {
+                    if (place.offset() > count) {
+                        throw new RefusedException(
+                                ErrorCode.BAD_REQUEST,
+                                "the offset must not be beyond the end of %s, which is %d, got %d"
+                                        .formatted(
+                                                topic.name(),
+                                                wanted - place.offset() + count,
+                                                wanted));
+                    }
+                    return place;
+                });
     }
 
     void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf place, RoutedRequest request) {
@@ -84,11 +91,7 @@ final class OffsetHandlers {
                                                     countMax,
                                                     place.offset())));
         } else if (base.isPresent()) {
-            request.answer()
-                    .accept(
-                            json(
-                                    new JsonObject()
-                                            .put("offset", base.getAsLong() + place.offset())));
+            request.answer().complete(ReplyCodecs.OFFSET, base.getAsLong() + place.offset());
         } else if (topic.isRemoved(place.segment())) {
             request.answer().accept(SegmentReader.removed(topic, place.segment()));
         } else if (topic.segment(place.segment()).isEmpty()) {
@@ -108,28 +111,28 @@ final class OffsetHandlers {
         atEnd(
                 topic,
                 request,
-                count ->
-                        json(
-                                new JsonObject()
-                                        .put("start", TopicOffsets.startOf(topic))
-                                        .put("end", base.getAsLong() + count)));
+                ReplyCodecs.OFFSETS,
+                count -> new OffsetRange(TopicOffsets.startOf(topic), base.getAsLong() + count));
     }
 
     /** Only the holder of the lease knows that the topic does not continue in a later segment. */
-    private void atEnd(
-            TopicMetadata topic, RoutedRequest request, Function<Long, Reply> replyToCount) {
+    private <T> void atEnd(
+            TopicMetadata topic,
+            RoutedRequest request,
+            ReplyCodec<T> codec,
+            Function<Long, T> ofCount) {
         SegmentMetadata last = topic.lastSegment();
         forwarder.toLeader(
                 request,
                 topic,
                 () ->
-                        forwarder.answer(
+                        forwarder.complete(
                                 request,
-                                reads.endHere(StoredSegment.of(topic, last.number()), last),
-                                replyToCount));
-    }
-
-    private static Reply json(JsonObject object) {
-        return new Reply.Json(object.encode());
+                                codec,
+                                Future.fromCompletionStage(
+                                                reads.endHere(
+                                                        StoredSegment.of(topic, last.number()),
+                                                        last))
+                                        .map(ofCount)));
     }
 }

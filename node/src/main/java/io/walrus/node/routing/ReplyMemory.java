@@ -198,7 +198,7 @@ public final class ReplyMemory {
     }
 
     /** Passes the reply on, and then releases the memory that was reserved for it. */
-    private final class Attempt implements Consumer<Reply> {
+    private final class Attempt implements Answer {
 
         private final RoutedRequest original;
         private final Reservation reservation = budget.newReservation();

@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -10,7 +11,10 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.cursor.SegmentHolders;
 import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
@@ -225,10 +229,9 @@ final class RequestForwarder {
     private void forward(RoutedRequest request, int nodeId) {
         Optional<NodeMetadata> node = metadata.view().node(nodeId);
         if (request.isForwarded() || node.isEmpty()) {
-            refuseOrWait(
+            refuse(
                     request,
-                    new Reply.Err(
-                            ErrorCode.NO_LEADER,
+                    Reason.NOT_LEADER.refusal(
                             "this request must be answered by node " + nodeId + "; try again"));
             return;
         }
@@ -257,9 +260,16 @@ final class RequestForwarder {
                             if (failure == null) {
                                 request.answer().accept(reply);
                             } else {
-                                refuseOrWait(request, Refusals.of(failure));
+                                refuse(request, failure);
                             }
                         });
+    }
+
+    /** Answers with a value that this node produces, or with the refusal if that fails. */
+    <T> void complete(RoutedRequest request, ReplyCodec<T> codec, Future<T> outcome) {
+        outcome.onComplete(
+                value -> request.answer().complete(codec, value),
+                failure -> refuse(request, failure));
     }
 
     void answer(RoutedRequest request, Reply reply) {
@@ -271,11 +281,17 @@ final class RequestForwarder {
     }
 
     private void refuseOrWait(RoutedRequest request, Reply.Err err) {
-        if (request.isRetriedAfter(err) && hasTime(request)) {
+        refuse(request, new RefusedException(err));
+    }
+
+    /** Refuses a request, unless it is worth retrying and has time left. */
+    void refuse(RoutedRequest request, Throwable failure) {
+        RefusedException refusal = Refusals.from(failure);
+        if (request.isRetriedAfter(refusal.reply()) && hasTime(request)) {
             RoutedRequest unreserved = ReplyMemory.release(request);
-            retryLater(err.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
+            retryLater(refusal.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
         } else {
-            request.answer().accept(err);
+            request.answer().refuse(refusal);
         }
     }
 

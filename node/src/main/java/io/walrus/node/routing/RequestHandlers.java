@@ -13,6 +13,7 @@ import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
@@ -20,6 +21,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.TopicChanges;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import io.walrus.protocol.BackupCommand;
@@ -147,11 +149,9 @@ final class RequestHandlers {
         on(Command.Roll.class, topics::roll);
         on(Command.Reads.class, topics::setReads);
         on(Command.Delete.class, topics::delete);
-        on(
-                Command.Replicas.class,
-                (topic, set, request) -> changes.setReplicas(topic, set, to(request)));
+        on(Command.Replicas.class, topics::setReplicas);
 
-        var keeping = new RetentionHandlers(forwarder, metadata, retention, offsets);
+        var keeping = new RetentionHandlers(forwarder, metadata, changes, retention, offsets);
         on(RecordCommand.Trim.class, keeping::trim);
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
@@ -278,7 +278,7 @@ final class RequestHandlers {
         if (request.isAbandoned()) {
             request.answer().accept(Reply.empty());
         } else if (command instanceof Command.Register) {
-            changes.register(command.topic(), to(request));
+            forwarder.complete(request, ReplyCodecs.DONE, changes.register(command.topic()));
         } else if (command instanceof RecordCommand.Partitions parts
                 && request.pin().topicId() == 0) {
             setPartitions(parts, request);
@@ -299,7 +299,10 @@ final class RequestHandlers {
     }
 
     private void setPartitions(RecordCommand.Partitions parts, RoutedRequest request) {
-        changes.admin().setPartitions(parts.topic(), parts.count()).thenAccept(to(request));
+        forwarder.complete(
+                request,
+                ReplyCodecs.DONE,
+                changes.admin().setPartitions(parts.topic(), parts.count()));
     }
 
     /** An id is the version of the metadata that created its topic, so this node is behind. */
@@ -309,7 +312,7 @@ final class RequestHandlers {
                         isUpToDate -> {
                             ClusterMetadata view = metadata.view();
                             if (!isUpToDate) {
-                                forwarder.answer(request, Refusals.unreachable());
+                                forwarder.refuse(request, Refusals.noQuorum());
                             } else if (view.mayAppearLater(request.pin().topicId())) {
                                 request.answer().accept(deletedTopic(request));
                             } else if (view.mayAppearLater(request.pin().groupId())) {

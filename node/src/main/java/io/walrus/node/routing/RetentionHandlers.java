@@ -1,72 +1,57 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TrimPoint;
+import io.walrus.node.plane.Excess;
+import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.RetentionPlan;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.TopicChanges;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
-import java.util.Optional;
-import java.util.function.Consumer;
 
 /** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */
 final class RetentionHandlers {
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
+    private final TopicChanges changes;
     private final RetentionMonitor monitor;
     private final OffsetHandlers offsets;
 
     RetentionHandlers(
             RequestForwarder forwarder,
             MetadataService metadata,
+            TopicChanges changes,
             RetentionMonitor monitor,
             OffsetHandlers offsets) {
         this.offsets = offsets;
         this.forwarder = forwarder;
         this.metadata = metadata;
+        this.changes = changes;
         this.monitor = monitor;
     }
 
     void keep(TopicMetadata topic, Command.Keep keep, RoutedRequest request) {
-        set(
-                metadata,
-                new SetRetention(
-                        topic.name(), topic.id(), keep.rule().map(RetentionHandlers::rule)),
-                reply -> forwarder.answer(request, reply));
+        forwarder.complete(
+                request,
+                ReplyCodecs.DONE,
+                changes.setRetention(topic, keep.rule().map(RetentionHandlers::rule)));
     }
 
-    /** For all topics that have no rule of their own. */
-    static void keepAll(MetadataService metadata, Command.KeepAll keep, Consumer<Reply> answer) {
-        set(metadata, new SetRetention("", 0, Optional.of(rule(keep.rule()))), answer);
-    }
-
-    private static void set(MetadataService metadata, SetRetention set, Consumer<Reply> answer) {
-        Upgrades.propose(metadata, set)
-                .thenAccept(
-                        outcome -> {
-                            answer.accept(
-                                    outcome.isApplied()
-                                            ? Reply.ok()
-                                            : Refusals.of(
-                                                    outcome, "it is safe to repeat the request"));
-                        });
-    }
-
-    private static RetentionRule rule(Retention asked) {
+    static RetentionRule rule(Retention asked) {
         return new RetentionRule(asked.ageMillis(), asked.bytes(), asked.entries(), asked.unread());
     }
 
@@ -117,20 +102,21 @@ final class RetentionHandlers {
                 request,
                 topic,
                 () ->
-                        forwarder.answer(
-                                request, monitor.preview(topic, rule), plan -> write(topic, plan)));
+                        forwarder.complete(
+                                request,
+                                ReplyCodecs.EXCESS,
+                                Future.fromCompletionStage(monitor.preview(topic, rule))
+                                        .map(plan -> excessOf(topic, plan))));
     }
 
-    private static Reply write(TopicMetadata topic, RetentionPlan plan) {
-        return new Reply.Json(
-                new JsonObject()
-                        .put("segments", plan.segments())
-                        .put("entries", plan.entries())
-                        .put("bytes", plan.bytes())
-                        .put("kept_entries", plan.keptEntries())
-                        .put("kept_bytes", plan.keptBytes())
-                        .put("first_segment", plan.before())
-                        .put("has_own_rule", topic.retention().isPresent())
-                        .encode());
+    private static Excess excessOf(TopicMetadata topic, RetentionPlan plan) {
+        return new Excess(
+                plan.segments(),
+                plan.entries(),
+                plan.bytes(),
+                plan.keptEntries(),
+                plan.keptBytes(),
+                plan.before(),
+                topic.retention().isPresent());
     }
 }

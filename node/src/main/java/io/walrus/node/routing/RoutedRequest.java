@@ -1,5 +1,7 @@
 package io.walrus.node.routing;
 
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -24,7 +26,7 @@ record RoutedRequest(
         boolean isForwarded,
         long deadlineNanos,
         BooleanSupplier isConnected,
-        Consumer<Reply> answer) {
+        Answer answer) {
 
     /**
      * The topic and group that a request is for; 0 stands for whichever has that name.
@@ -49,7 +51,7 @@ record RoutedRequest(
                 isForwarded,
                 deadlineNanos,
                 isConnected,
-                answer);
+                Answer.of(answer));
     }
 
     /** A request of this node that is tried once, and waits for no leader. */
@@ -70,12 +72,14 @@ record RoutedRequest(
 
     /** The same question in other words, with an answer of its own, that waits for no leader. */
     RoutedRequest atOnce(Command.OnTopic other, Consumer<Reply> otherAnswer, long nowNanos) {
-        return new RoutedRequest(other, pin, isForwarded, nowNanos, isConnected, otherAnswer);
+        return new RoutedRequest(
+                other, pin, isForwarded, nowNanos, isConnected, Answer.of(otherAnswer));
     }
 
     /** The same request with another command and another receiver of its reply. */
     RoutedRequest with(Command.OnTopic other, Consumer<Reply> otherAnswer) {
-        return new RoutedRequest(other, pin, isForwarded, deadlineNanos, isConnected, otherAnswer);
+        return new RoutedRequest(
+                other, pin, isForwarded, deadlineNanos, isConnected, Answer.of(otherAnswer));
     }
 
     /** The same request, with something to do behind its reply. */
@@ -97,20 +101,34 @@ record RoutedRequest(
      * still unknown, and not refused.
      */
     RoutedRequest perhapsDone() {
-        return new RoutedRequest(
+        return with(
                 command,
-                pin,
-                isForwarded,
-                deadlineNanos,
-                isConnected,
-                reply ->
-                        answer.accept(
-                                reply instanceof Reply.Err err && err.code().mayRetry()
-                                        ? new Reply.Err(
+                new Answer() {
+                    @Override
+                    public void accept(Reply reply) {
+                        if (reply instanceof Reply.Err err) {
+                            refuse(new RefusedException(err));
+                        } else {
+                            answer.accept(reply);
+                        }
+                    }
+
+                    @Override
+                    public <T> void complete(ReplyCodec<T> codec, T value) {
+                        answer.complete(codec, value);
+                    }
+
+                    @Override
+                    public void refuse(RefusedException refusal) {
+                        answer.refuse(
+                                refusal.code().mayRetry()
+                                        ? new RefusedException(
                                                 ErrorCode.UNKNOWN,
                                                 "an earlier attempt may have succeeded; "
-                                                        + err.message())
-                                        : reply));
+                                                        + refusal.message())
+                                        : refusal);
+                    }
+                });
     }
 
     /**

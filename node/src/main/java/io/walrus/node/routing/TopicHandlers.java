@@ -1,12 +1,15 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.topic.TopicChanges;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.TreeMap;
@@ -50,17 +53,21 @@ final class TopicHandlers {
         } else if (store.isTopicEnd(segment, topic.epoch())) {
             request.answer().accept(Reply.ok());
         } else {
-            forwarder.answer(
+            forwarder.refuse(
                     request,
-                    new Reply.Err(
-                            ErrorCode.NO_LEADER,
+                    Reason.NOT_LEADER.refusal(
                             "this node does not hold the lease of " + segment + "; try again"));
         }
     }
 
     /** Takes effect when the owner of the shared cursor sees the change. */
     void setReads(TopicMetadata topic, Command.Reads reads, RoutedRequest request) {
-        changes.setReads(topic, reads, reply -> forwarder.answer(request, reply));
+        forwarder.complete(
+                request, ReplyCodecs.DONE, changes.setReads(topic, ReadRule.of(reads.rule())));
+    }
+
+    void setReplicas(TopicMetadata topic, Command.Replicas set, RoutedRequest request) {
+        forwarder.complete(request, ReplyCodecs.DONE, changes.setReplicas(topic, set.replicas()));
     }
 
     /**
@@ -73,15 +80,16 @@ final class TopicHandlers {
 
     private void deleteHere(TopicMetadata topic, RoutedRequest request) {
         List<TopicMetadata> partitions = metadata.view().partitionsOf(topic.name());
-        changes.delete(
-                topic,
-                reply -> {
-                    if (reply instanceof Reply.Ok && partitions.size() > 1) {
-                        updateLeaders(partitions, request);
-                    } else {
-                        forwarder.answer(request, reply);
-                    }
-                });
+        changes.delete(topic)
+                .onComplete(
+                        deleted -> {
+                            if (partitions.size() > 1) {
+                                updateLeaders(partitions, request);
+                            } else {
+                                request.answer().accept(Reply.ok());
+                            }
+                        },
+                        failure -> forwarder.refuse(request, failure));
     }
 
     /**

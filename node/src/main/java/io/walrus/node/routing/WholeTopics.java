@@ -1,10 +1,12 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
+import io.walrus.node.plane.Excess;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
@@ -20,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Answers a client's request that names a topic with several partitions, by asking each of them. It
@@ -29,20 +30,18 @@ import java.util.function.Function;
  */
 final class WholeTopics {
 
-    /** The fields of the reply to EXCESS that add up. */
-    private static final List<String> EXCESS_SUMS =
-            List.of("segments", "entries", "bytes", "kept_entries", "kept_bytes");
-
-    /** The number of partitions that a ROLL or EXCESS asks at a time. */
-    private static final int IN_FLIGHT_MAX = 32;
+    /** The number of partitions that one request asks at a time. */
+    static final int IN_FLIGHT_MAX = 32;
 
     private final Router router;
+    private final LongPolls longPolls;
     private final MetadataService metadata;
     private final WholeTopicGroups groups;
     private final PartitionTurns readTurns = new PartitionTurns();
 
-    WholeTopics(Router router, MetadataService metadata) {
+    WholeTopics(Router router, LongPolls longPolls, MetadataService metadata) {
         this.router = router;
+        this.longPolls = longPolls;
         this.metadata = metadata;
         this.groups = new WholeTopicGroups(router, metadata);
     }
@@ -58,14 +57,21 @@ final class WholeTopics {
             take(command, partitions, isConnected, answer);
         } else if (command instanceof RecordCommand.WaitAny
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
-            router.waitForAny(command, partitions, isConnected, answer);
+            longPolls.addAny(partitions, router.request(command, isConnected, answer));
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
         } else if (command instanceof Command.Roll
                 || command instanceof RecordCommand.DeleteCursor) {
-            askAll(command, partitions, replies -> Reply.ok(), answer);
+            Answer.of(answer)
+                    .completeWith(
+                            ReplyCodecs.DONE,
+                            askAll(command, partitions, ReplyCodecs.DONE).mapEmpty());
         } else if (command instanceof Command.Excess) {
-            askAll(command, partitions, WholeTopics::totalExcess, answer);
+            Answer.of(answer)
+                    .completeWith(
+                            ReplyCodecs.EXCESS,
+                            askAll(command, partitions, ReplyCodecs.EXCESS)
+                                    .map(each -> each.stream().reduce(Excess::plus).orElseThrow()));
         } else {
             answer.accept(Partition.refusal(command.verb(), sent.topic(), partitions.size()));
         }
@@ -95,51 +101,11 @@ final class WholeTopics {
         new Take(get, inTurn.iterator(), isConnected, answer).rounds.request();
     }
 
-    /** Replies with the first error, if there is one, and then asks no further partitions. */
-    private void askAll(
-            Command.OnTopic command,
-            List<TopicMetadata> partitions,
-            Function<List<Reply>, Reply> combine,
-            Consumer<Reply> answer) {
-        var replies = new ArrayList<Reply>();
-        CompletionStage<Void> asked = CompletableFuture.completedStage(null);
-        for (int from = 0; from < partitions.size(); from += IN_FLIGHT_MAX) {
-            List<TopicMetadata> some =
-                    partitions.subList(from, Math.min(partitions.size(), from + IN_FLIGHT_MAX));
-            asked =
-                    asked.thenCompose(earlier -> askTogether(command, some))
-                            .thenAccept(replies::addAll);
-        }
-        var unused =
-                asked.thenApply(all -> combine.apply(replies))
-                        .exceptionally(Refusals::of)
-                        .thenAccept(answer);
-    }
-
-    private CompletionStage<List<Reply>> askTogether(
-            Command.OnTopic command, List<TopicMetadata> partitions) {
-        List<CompletableFuture<Reply>> asked =
-                partitions.stream().map(partition -> ask(command, partition, () -> true)).toList();
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        all -> asked.stream().map(reply -> unlessRefused(reply.join())).toList());
-    }
-
-    private static Reply unlessRefused(Reply reply) {
-        if (reply instanceof Reply.Err err) {
-            throw new RefusedException(err);
-        }
-        return reply;
-    }
-
-    private static Reply totalExcess(List<Reply> replies) {
-        List<JsonObject> each =
-                replies.stream().map(reply -> new JsonObject(((Reply.Json) reply).text())).toList();
-        JsonObject total = each.get(0).copy();
-        for (String field : EXCESS_SUMS) {
-            total.put(field, each.stream().mapToLong(one -> one.getLong(field)).sum());
-        }
-        return new Reply.Json(total.encode());
+    /** Fails with the first error, if there is one, and then asks no further partitions. */
+    private <T> Future<List<T>> askAll(
+            Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
+        return new ConcurrencyLimit(IN_FLIGHT_MAX)
+                .each(partitions, partition -> router.call(pinned(command, partition), codec));
     }
 
     private CompletableFuture<Reply> ask(
@@ -149,7 +115,7 @@ final class WholeTopics {
         return reply;
     }
 
-    private static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {
+    static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {
         return new PinnedCommand(
                 partition.id(), 0, CommandParser.withTopic(command, partition.name()));
     }

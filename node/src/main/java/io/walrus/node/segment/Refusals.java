@@ -1,37 +1,108 @@
 package io.walrus.node.segment;
 
+import io.vertx.core.Future;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.node.storage.SegmentStateException;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Turns failures into the errors that clients get. */
+/** Turns failures and other nodes' errors into typed refusals, and those into replies. */
 public final class Refusals {
+
+    /** Nodes of every release recognize {@link Reason#COPYING} by these words. */
+    private static final String COPYING = " is copying ";
 
     private Refusals() {}
 
-    public static Reply.Err of(Throwable failure) {
+    /** Returns the refusal that any failure of a request amounts to. */
+    public static RefusedException from(Throwable failure) {
         OutOfMemory.check(failure);
         Throwable cause = Failures.causeOf(failure);
+        String message = String.valueOf(cause.getMessage());
         if (cause instanceof RefusedException refused) {
-            return refused.reply();
+            return refused;
         }
         if (cause instanceof WalException refused) {
-            return new Reply.Err(codeOf(refused), refused.getMessage());
+            // Without its topic, the copy was deleted while it was in use.
+            return refused.kind() == WalException.Kind.NO_TOPIC
+                    ? Reason.CHANGED.refusal(message)
+                    : new RefusedException(codeOf(refused), message);
         }
         if (cause instanceof SegmentStateException) {
-            return new Reply.Err(ErrorCode.NO_LEADER, cause.getMessage());
+            return Reason.CHANGED.refusal(message);
         }
         if (cause instanceof RejectedExecutionException) {
-            return new Reply.Err(ErrorCode.STOPPING, "the node is stopping");
+            return new RefusedException(ErrorCode.STOPPING, "the node is stopping");
         }
-        return new Reply.Err(ErrorCode.INTERNAL, String.valueOf(cause.getMessage()));
+        return new RefusedException(ErrorCode.INTERNAL, message);
+    }
+
+    /** Like {@link #from}, as the error that a client receives. */
+    public static Reply.Err of(Throwable failure) {
+        return from(failure).reply();
+    }
+
+    /** Returns a function for {@link Future#recover} that replaces one refusal with a value. */
+    public static <T> Function<Throwable, Future<T>> orElse(Reason reason, T value) {
+        return failure ->
+                from(failure).is(reason)
+                        ? Future.succeededFuture(value)
+                        : Future.failedFuture(failure);
+    }
+
+    /** Infers the reason of another node's error, or returns null if its code says everything. */
+    static @Nullable Reason reasonOf(Reply.Err reply) {
+        return switch (reply.code()) {
+            case NO_COMMAND -> Reason.PEER_TOO_OLD;
+            case NO_LEADER ->
+                    reply.message().contains(COPYING) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
+            default -> null;
+        };
+    }
+
+    /** The refusal of a replica whose copy continues. Its text changes as the copy advances. */
+    public static RefusedException copying(int node, StoredSegment segment, long copied) {
+        return Reason.COPYING.refusal(
+                "node %d%s%s and has %d entries so far; try again"
+                        .formatted(node, COPYING, segment, copied));
+    }
+
+    /** Succeeds once this node's view includes every change that was made before the call. */
+    public static Future<Void> caughtUp(MetadataService metadata) {
+        return Future.fromCompletionStage(metadata.catchUp())
+                .compose(
+                        isUpToDate ->
+                                isUpToDate
+                                        ? Future.succeededFuture()
+                                        : Future.failedFuture(noQuorum()));
+    }
+
+    /**
+     * Succeeds if a proposal is applied, and is otherwise refused as by {@link #of(Outcome,
+     * String)}.
+     */
+    public static Future<Void> applied(CompletionStage<Outcome> proposal, String ifUnknown) {
+        return Future.fromCompletionStage(proposal)
+                .compose(
+                        outcome ->
+                                outcome.isApplied()
+                                        ? Future.succeededFuture()
+                                        : failed(of(outcome, ifUnknown)));
+    }
+
+    /** Returns a future that has failed with an error. */
+    public static <T> Future<T> failed(Reply.Err error) {
+        return Future.failedFuture(new RefusedException(error));
     }
 
     /**
@@ -70,9 +141,14 @@ public final class Refusals {
     }
 
     /** This node has no connection to a majority of the metadata. */
+    public static RefusedException noQuorum() {
+        return Reason.NO_QUORUM.refusal(
+                "this node cannot reach the cluster at the moment; try again");
+    }
+
+    /** Like {@link #noQuorum}, as the error that a client receives. */
     public static Reply.Err unreachable() {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER, "this node cannot reach the cluster at the moment; try again");
+        return noQuorum().reply();
     }
 
     private static ErrorCode codeOf(WalException refused) {
@@ -80,8 +156,7 @@ public final class Refusals {
             case DAMAGED -> ErrorCode.DAMAGED;
             case OUT_OF_RANGE -> ErrorCode.GONE;
             case FULL, IO -> ErrorCode.STORAGE_FULL;
-            // The copy was deleted while it was in use.
-            case NO_TOPIC -> ErrorCode.NO_LEADER;
+
             case CLOSED -> ErrorCode.STOPPING;
             default -> ErrorCode.STORAGE_FAILED;
         };

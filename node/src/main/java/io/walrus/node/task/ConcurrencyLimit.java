@@ -1,10 +1,15 @@
 package io.walrus.node.task;
 
+import io.vertx.core.CompositeFuture;
+import io.vertx.core.Future;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -40,6 +45,26 @@ public final class ConcurrencyLimit {
         waiting.add(() -> turn.complete(null));
         starting.request();
         return result;
+    }
+
+    /** Runs a job for each item. Fails at the first failure, and then starts no further jobs. */
+    public <T, R> Future<List<R>> each(List<T> items, Function<T, Future<R>> job) {
+        var hasFailed = new AtomicBoolean();
+        Function<T, CompletionStage<R>> unlessFailed =
+                item ->
+                        hasFailed.get()
+                                ? CompletableFuture.completedStage(null)
+                                : job.apply(item)
+                                        .onFailure(failure -> hasFailed.set(true))
+                                        .toCompletionStage();
+        return Future.all(
+                        items.stream()
+                                .map(
+                                        item ->
+                                                Future.fromCompletionStage(
+                                                        run(() -> unlessFailed.apply(item))))
+                                .toList())
+                .map(CompositeFuture::list);
     }
 
     private CompletionStage<?> startWaiting() {

@@ -16,25 +16,24 @@ import io.walrus.node.observe.DiskForecast;
 import io.walrus.node.observe.EventLog;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.MetricsFanOut;
+import io.walrus.node.observe.NodeLoad;
 import io.walrus.node.observe.NodeMetrics;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.observe.NodeStatus;
 import io.walrus.node.observe.ReaderLags;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.DataPlaneWiring;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import io.walrus.text.HostPort;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** Connects a node's status and metrics to its HTTP port. */
@@ -46,17 +45,13 @@ public final class NodeConsole {
         Future<String> deploy(Deployable verticle, ThreadingModel model);
     }
 
-    private static final Reply NOT_SERVING =
-            new Reply.Err(
-                    ErrorCode.NO_LEADER,
-                    "the node is starting or stopping and is not serving requests");
-
     private final NodeOptions options;
     private final NodeWiring wiring;
     private final LongSupplier clockNanos;
     private final RunningNodeStatus status;
     private final EventLog events = new EventLog(System::currentTimeMillis);
     private final NodeMetrics metrics;
+    private final ClusterQuery.Source source = new WiredSource();
     private final MetricsFanOut fanOut = new MetricsFanOut();
     private volatile ConsoleVerticle server;
     private volatile int port = NodeOptions.NO_PORT;
@@ -93,7 +88,7 @@ public final class NodeConsole {
                 status,
                 this::committedOffsets,
                 this::kafkaGroups,
-                (command, answer) -> route(command, () -> true, answer));
+                partition -> source.plane().compose(plane -> plane.offsets(partition)));
     }
 
     /** For STATE and METRICS, which are there without a console too. */
@@ -137,7 +132,7 @@ public final class NodeConsole {
                         PartOptions.console(options),
                         options.httpTls() ? tls : null,
                         new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
-                        new RoutedSource(),
+                        source,
                         wiring::access,
                         status.httpConnections(),
                         new MemoryBudget(PartOptions.memoryBytes(options) / 16));
@@ -192,18 +187,24 @@ public final class NodeConsole {
                                         StartFailure.portAdvice("http", cause))));
     }
 
-    private final class RoutedSource implements ClusterQuery.Router {
+    private final class WiredSource implements ClusterQuery.Source {
         @Override
-        public void ask(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
-            route(command, isWanted, answer);
+        public Future<DataPlane> plane() {
+            return serving(wiring.dataPlane()).map(DataPlaneWiring::dataPlane);
         }
 
         @Override
-        public void askMetrics(NodeMetadata node, Consumer<Reply> answer) {
-            wiring.peers()
-                    .ifPresentOrElse(
-                            peers -> peers.metrics(node).onSuccess(answer::accept),
-                            () -> answer.accept(NOT_SERVING));
+        public Future<NodeLoad> loadOf(NodeMetadata node) {
+            return serving(wiring.peers()).compose(peers -> peers.metrics(node)).map(NodeLoad::in);
+        }
+
+        private static <T> Future<T> serving(Optional<T> part) {
+            return part.map(Future::succeededFuture)
+                    .orElseGet(
+                            () ->
+                                    Future.failedFuture(
+                                            Reason.NOT_SERVING.refusal(
+                                                    "the node is starting or stopping and is not serving requests")));
         }
     }
 
@@ -217,14 +218,6 @@ public final class NodeConsole {
         return wiring.dataPlane()
                 .map(plane -> plane.committedOffsets().groupsHere())
                 .orElseGet(() -> CompletableFuture.completedStage(List.of()));
-    }
-
-    private void route(Command.OnTopic command, BooleanSupplier isWanted, Consumer<Reply> answer) {
-        wiring.dataPlane()
-                .map(DataPlaneWiring::router)
-                .ifPresentOrElse(
-                        router -> router.ask(command, false, isWanted, answer),
-                        () -> answer.accept(NOT_SERVING));
     }
 
     /** The port that is listened on; -1 if none. */

@@ -478,7 +478,8 @@ public final class NodeWiring {
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
         var open =
                 new ProtocolVerticle.Services(
-                        plane.router(),
+                        plane.dataPlane(),
+                        plane.verbs(),
                         new NodeReports(
                                 server(),
                                 metadata::view,

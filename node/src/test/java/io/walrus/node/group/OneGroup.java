@@ -1,5 +1,6 @@
 package io.walrus.node.group;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.KeyedEntry;
@@ -22,6 +23,7 @@ import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -51,7 +53,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The real {@link Groups} of node 1, with the group g of topic t, on segments in memory. */
@@ -236,9 +237,7 @@ final class OneGroup implements Groups.Node {
     }
 
     CompletableFuture<Reply> send(GroupCommand command) {
-        return groups.answer(own(), topic("t"), command, () -> true)
-                .exceptionally(Refusals::of)
-                .toCompletableFuture();
+        return answer(command).exceptionally(Refusals::of).toCompletableFuture();
     }
 
     Reply ask(GroupCommand command) {
@@ -341,10 +340,26 @@ final class OneGroup implements Groups.Node {
         }
     }
 
+    private CompletionStage<Reply> answer(GroupCommand command) {
+        if (command instanceof GroupCommand.State) {
+            return groups.status(own(), topic("t")).thenApply(ReplyCodecs.GROUP::encode);
+        }
+        if (command instanceof GroupCommand.Redrive) {
+            return groups.redrive(own(), topic("t"))
+                    .thenApply(count -> ReplyCodecs.REDRIVEN.encode((long) count));
+        }
+        return groups.answer(own(), topic("t"), command, () -> true);
+    }
+
     @Override
-    public void register(String topic, Consumer<Reply> answer) {
+    public Future<Void> register(String topic) {
         create(topic);
-        answer.accept(Reply.ok());
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<GroupReport> report(StoredTopic partition, String group) {
+        throw new AssertionError("a topic with one partition has no other one to ask");
     }
 
     @Override

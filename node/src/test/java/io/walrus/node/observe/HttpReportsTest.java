@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -24,7 +25,7 @@ class HttpReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            (request, answer) -> {}),
+                            partition -> Future.failedFuture("not asked")),
                     () -> 0);
 
     @Test

@@ -2,17 +2,19 @@ package io.walrus.node.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.KafkaGroup;
-import io.walrus.protocol.ErrorCode;
+import io.walrus.node.segment.Reason;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,13 +41,14 @@ final class ReaderLagsTest {
                     status,
                     () -> committed,
                     () -> CompletableFuture.completedFuture(groups),
-                    (request, answer) -> {
-                        asked.add(request.topic());
-                        if (request.topic().equals("leaderless@1")) {
-                            answer.accept(new Reply.Err(ErrorCode.NO_LEADER, "try again"));
-                        } else if (!request.topic().equals("silent")) {
-                            answer.accept(new Reply.Json("{\"start\":0,\"end\":100}"));
-                        }
+                    partition -> {
+                        asked.add(partition.name());
+                        return switch (partition.name()) {
+                            case "leaderless@1" ->
+                                    Future.failedFuture(Reason.NOT_LEADER.refusal("try again"));
+                            case "silent" -> Promise.<OffsetRange>promise().future();
+                            default -> Future.succeededFuture(new OffsetRange(0, 100));
+                        };
                     });
 
     @BeforeEach

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -38,7 +39,7 @@ class ReplicaReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            (request, answer) -> {}),
+                            partition -> Future.failedFuture("not asked")),
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(

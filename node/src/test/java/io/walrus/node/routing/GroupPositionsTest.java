@@ -14,6 +14,7 @@ import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.plane.ReaderPositions;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
@@ -57,8 +58,8 @@ class GroupPositionsTest {
         ask(new GroupCommand.Acknowledge("events", "mail", first));
 
         assertThat(
-                        node.router
-                                .groupPositions(node.metadata.view().topic("events").orElseThrow())
+                        new ReaderPositions(node.plane.dataPlane(), node.metadata)
+                                .ofGroups(node.metadata.view().topic("events").orElseThrow())
                                 .toCompletableFuture()
                                 .join())
                 .containsExactly(new CursorPosition(1, 2), new CursorPosition(1, 1));

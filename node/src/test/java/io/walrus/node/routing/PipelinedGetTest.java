@@ -121,8 +121,10 @@ class PipelinedGetTest {
     }
 
     private List<String> ask(Command.OnTopic... commands) {
-        node.router.askInOrder(
-                List.of(commands), () -> true, (reply, index) -> told.put(index, reply));
+        node.plane
+                .verbs()
+                .answerInOrder(
+                        List.of(commands), () -> true, (reply, index) -> told.put(index, reply));
         await().until(
                         () -> {
                             node.maintenance.tick();

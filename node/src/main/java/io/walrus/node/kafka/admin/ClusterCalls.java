@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.admin;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.TopicMetadata;
@@ -7,19 +8,18 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.group.GroupConfigs;
-import io.walrus.node.routing.TopicAdmin;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.upgrade.Upgrades;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -52,114 +52,74 @@ final class ClusterCalls {
 
     /** Returns the current metadata on the event loop, including changes made on other nodes. */
     CompletionStage<ClusterMetadata> currentView() {
-        CompletionStage<Reply> caughtUp =
-                call(
-                        () ->
-                                services.metadata()
-                                        .catchUp()
-                                        .thenApply(ok -> ok ? Reply.ok() : Refusals.unreachable()),
-                        reply -> reply);
-        return Stages.onEventLoop(request, caughtUp).thenApply(ok -> services.metadata().view());
+        return Stages.onEventLoop(request, call(plane -> Refusals.caughtUp(services.metadata())))
+                .thenApply(current -> services.metadata().view());
     }
 
-    /**
-     * Sends a command to this topic or partition, and never to a later one with its name. The
-     * command must be idempotent, because it is repeated if its outcome is unknown.
-     */
-    CompletionStage<Reply> ask(TopicMetadata topic, Command.OnTopic command) {
+    /** Makes a call, and repeats it while it is refused with nothing changed. */
+    <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt) {
+        return call(attempt, ErrorCode::mayRetry);
+    }
+
+    /** Like {@link #call(Function)}, but also repeats a call whose outcome is unknown. */
+    <T> CompletionStage<T> callIdempotent(Function<DataPlane, Future<T>> attempt) {
+        return call(attempt, code -> code.mayRetry() || code == ErrorCode.UNKNOWN);
+    }
+
+    /** A topic that is gone after an attempt with an unknown outcome counts as deleted. */
+    CompletionStage<Void> delete(TopicMetadata topic) {
         var mayHaveHappened = new AtomicBoolean();
-        return ask(
-                topic,
-                command,
-                reply -> {
-                    if (!(reply instanceof Reply.Err err)) {
-                        return reply;
-                    }
-                    if (err.code() == ErrorCode.UNKNOWN) {
-                        mayHaveHappened.set(true);
-                        return new Reply.Err(ErrorCode.NO_LEADER, err.message());
-                    }
-                    boolean isDeleted =
-                            command instanceof Command.Delete && err.code() == ErrorCode.NO_TOPIC;
-                    return isDeleted && mayHaveHappened.get() ? Reply.ok() : reply;
-                });
+        return callIdempotent(
+                plane ->
+                        plane.delete(StoredTopic.of(topic))
+                                .recover(
+                                        failure -> {
+                                            ErrorCode code = Refusals.from(failure).code();
+                                            if (code == ErrorCode.UNKNOWN) {
+                                                mayHaveHappened.set(true);
+                                            }
+                                            return code == ErrorCode.NO_TOPIC
+                                                            && mayHaveHappened.get()
+                                                    ? Future.succeededFuture()
+                                                    : Future.failedFuture(failure);
+                                        }));
     }
 
-    /** A coordinator of 0.2.0 does not know the verb, which is no failure for a read. */
     GroupConfigs groupConfigs() {
-        return new GroupConfigs(
-                services,
-                request.rights(),
-                (topic, command) ->
-                        ask(
-                                topic,
-                                command,
-                                reply ->
-                                        reply instanceof Reply.Err err
-                                                        && err.code() == ErrorCode.NO_COMMAND
-                                                ? Reply.ok()
-                                                : reply));
+        return new GroupConfigs(services, request.rights(), this::call);
     }
 
-    private CompletionStage<Reply> ask(
-            TopicMetadata topic, Command.OnTopic command, Function<Reply, Reply> judged) {
+    CompletionStage<Void> propose(MetadataCommand command) {
         return call(
-                () -> {
-                    var reply = new CompletableFuture<Reply>();
-                    services.router()
-                            .ask(
-                                    new PinnedCommand(topic.id(), 0, command),
-                                    false,
-                                    request::isConnected,
-                                    reply::complete);
-                    return reply;
-                },
-                judged);
-    }
-
-    CompletionStage<Reply> propose(MetadataCommand command) {
-        return call(
-                () ->
-                        Upgrades.propose(services.metadata(), command)
-                                .thenApply(
+                plane ->
+                        Future.fromCompletionStage(Upgrades.propose(services.metadata(), command))
+                                .compose(
                                         outcome ->
                                                 outcome.isApplied()
-                                                        ? Reply.ok()
-                                                        : Refusals.ofNewFeature(
-                                                                outcome,
-                                                                "it is safe to repeat the request")),
-                reply -> reply);
-    }
-
-    CompletionStage<TopicAdmin.Status> change(
-            Function<TopicAdmin, CompletionStage<TopicAdmin.Result>> change) {
-        return call(
-                        () -> change.apply(services.router().topics()),
-                        result ->
-                                result.status() == TopicAdmin.Status.FAILED
-                                        ? result.reply()
-                                        : Reply.ok())
-                .thenApply(TopicAdmin.Result::status);
+                                                        ? Future.succeededFuture()
+                                                        : Refusals.failed(
+                                                                Refusals.ofNewFeature(
+                                                                        outcome,
+                                                                        "it is safe to repeat the request"))));
     }
 
     private <T> CompletionStage<T> call(
-            Supplier<CompletionStage<T>> attempt, Function<T, Reply> replyOf) {
+            Function<DataPlane, Future<T>> attempt, Predicate<ErrorCode> isRetried) {
         if (!request.isConnected()) {
             return CompletableFuture.failedStage(Errors.REQUEST_TIMED_OUT.exception());
         }
-        return attempt.get()
-                .thenCompose(
-                        result -> {
-                            if (!(replyOf.apply(result) instanceof Reply.Err err)) {
-                                return CompletableFuture.completedStage(result);
-                            }
-                            if (!err.code().mayRetry()
+        return attempt.apply(services.dataPlane())
+                .toCompletionStage()
+                .exceptionallyCompose(
+                        failure -> {
+                            RefusedException refusal = Refusals.from(failure);
+                            if (!isRetried.test(refusal.code())
                                     || services.scheduler().nanoTime() - deadlineNanos >= 0) {
-                                throw errorOf(err.code()).exception(err.message());
+                                throw errorOf(refusal.code()).exception(refusal.message());
                             }
                             return services.scheduler()
                                     .delay(PAUSE_MILLIS)
-                                    .thenCompose(paused -> call(attempt, replyOf));
+                                    .thenCompose(paused -> call(attempt, isRetried));
                         });
     }
 

@@ -8,8 +8,9 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -153,15 +154,15 @@ final class MetadataApi {
 
     /** Returns the error to report if the topic does not exist afterwards. */
     private CompletionStage<Errors> create(String name) {
-        return services.router()
-                .topics()
-                .create(name, services.options().partitions(), 0, Optional.empty(), Map.of())
-                .thenApply(
-                        result ->
-                                result.reply() instanceof Reply.Err err
-                                                && err.code() == ErrorCode.AT_LIMIT
+        return services.dataPlane()
+                .create(new NewTopic(name, services.options().partitions(), 0))
+                .map(Errors.LEADER_NOT_AVAILABLE)
+                .otherwise(
+                        failure ->
+                                Refusals.from(failure).code() == ErrorCode.AT_LIMIT
                                         ? Errors.POLICY_VIOLATION
-                                        : Errors.LEADER_NOT_AVAILABLE);
+                                        : Errors.LEADER_NOT_AVAILABLE)
+                .toCompletionStage();
     }
 
     private MetadataResponseData reply(

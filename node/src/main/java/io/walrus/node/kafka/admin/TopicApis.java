@@ -1,17 +1,16 @@
 package io.walrus.node.kafka.admin;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.routing.TopicAdmin;
-import io.walrus.protocol.Command;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -128,18 +127,19 @@ final class TopicApis {
         if (validatesOnly) {
             return validate(assignment);
         }
-        return calls.change(
-                        admin ->
-                                admin.create(
-                                        name,
-                                        partitions,
-                                        replicas,
-                                        retention,
-                                        settings,
-                                        place(assignment)))
+        return calls.call(
+                        plane ->
+                                plane.create(
+                                        new NewTopic(
+                                                name,
+                                                partitions,
+                                                replicas,
+                                                retention,
+                                                settings,
+                                                place(assignment))))
                 .thenAccept(
-                        status -> {
-                            if (status != TopicAdmin.Status.CHANGED) {
+                        isCreated -> {
+                            if (!isCreated) {
                                 throw exists(name);
                             }
                             configs.warnAbout(name, settings, actualReplicas);
@@ -204,10 +204,14 @@ final class TopicApis {
         if (validatesOnly) {
             return validate(assignment);
         }
-        return calls.change(admin -> admin.grow(asked.name(), asked.count(), place(assignment)))
+        return calls.call(
+                        plane ->
+                                plane.grow(asked.name(), asked.count(), place(assignment))
+                                        .map(false)
+                                        .recover(Refusals.orElse(Reason.FEWER_PARTITIONS, true)))
                 .thenAccept(
-                        status -> {
-                            if (status == TopicAdmin.Status.FEWER) {
+                        hasMore -> {
+                            if (hasMore) {
                                 throw new InvalidPartitionsException(
                                         "another request has just added more partitions");
                             }
@@ -294,7 +298,7 @@ final class TopicApis {
     }
 
     private CompletionStage<DeletableTopicResult> delete(ClusterCalls calls, TopicMetadata topic) {
-        return calls.ask(topic, new Command.Delete(topic.name()))
+        return calls.delete(topic)
                 .thenApply(
                         deleted ->
                                 new DeletableTopicResult()
@@ -345,19 +349,15 @@ final class TopicApis {
         TopicMetadata partition =
                 KafkaTopics.partition(view, trim.topic(), trim.asked().partitionIndex())
                         .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
-        return calls.ask(partition, new RecordCommand.Offsets(partition.name()))
+        StoredTopic stored = StoredTopic.of(partition);
+        return calls.callIdempotent(plane -> plane.offsets(stored))
                 .thenCompose(
-                        reply -> {
-                            var range = new JsonObject(((Reply.Json) reply).text());
-                            long start = range.getLong("start");
-                            long offset = offsetOf(trim.asked(), range.getLong("end"));
-                            return offset <= start
-                                    ? CompletableFuture.completedStage(start)
-                                    : calls.ask(
-                                                    partition,
-                                                    new RecordCommand.Trim(
-                                                            partition.name(), offset))
-                                            .thenApply(trimmed -> offset);
+                        range -> {
+                            long offset = offsetOf(trim.asked(), range.end());
+                            return offset <= range.start()
+                                    ? CompletableFuture.completedStage(range.start())
+                                    : calls.callIdempotent(
+                                            plane -> plane.trim(stored, offset).map(offset));
                         });
     }
 

@@ -3,8 +3,8 @@ package io.walrus.node.kafka.api;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.DataPlaneWiring;
-import io.walrus.node.routing.Router;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.WriteGate;
@@ -43,7 +43,7 @@ public record KafkaServices(
         return self.nodeId();
     }
 
-    public Router router() {
-        return plane.router();
+    public DataPlane dataPlane() {
+        return plane.dataPlane();
     }
 }

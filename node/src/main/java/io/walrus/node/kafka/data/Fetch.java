@@ -133,7 +133,7 @@ final class Fetch {
         for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
             var fetch =
                     new PartitionFetch(
-                            reads, services.router().outcomes(), deadlineNanos, name, wanted);
+                            reads, services.plane().failingRequests(), deadlineNanos, name, wanted);
             fetches.add(fetch);
             topicResponse.partitions().add(fetch.result());
         }

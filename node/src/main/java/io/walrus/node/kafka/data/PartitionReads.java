@@ -1,18 +1,17 @@
 package io.walrus.node.kafka.data;
 
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -48,7 +47,10 @@ final class PartitionReads {
 
     /** Completes on the event loop, with whether this node has caught up with the metadata. */
     CompletionStage<Boolean> catchUp() {
-        return briefly(services.metadata()::catchUp, false)
+        return briefly(() -> Refusals.caughtUp(services.metadata()), "the cluster")
+                .map(true)
+                .otherwise(false)
+                .toCompletionStage()
                 .thenApplyAsync(isCurrent -> isCurrent, request.eventLoop());
     }
 
@@ -112,69 +114,53 @@ final class PartitionReads {
                 .exceptionallyCompose(rollsOver -> askLeader(partition, needsCurrent));
     }
 
-    /** The router holds the question until the partition has a leader that can answer it. */
+    /** The data plane holds the question until the partition has a leader that can answer it. */
     private CompletionStage<Extent> askLeader(TopicMetadata partition, boolean needsCurrent) {
-        Reply late =
-                new Reply.Err(
-                        ErrorCode.NO_LEADER,
-                        "the leader of %s did not answer in time".formatted(partition.name()));
-        CompletionStage<Reply> answered = briefly(() -> askOffsets(partition), late);
+        StoredTopic topic = StoredTopic.of(partition);
+        CompletionStage<OffsetRange> answered =
+                briefly(() -> services.dataPlane().offsets(topic), "the leader of " + topic)
+                        .toCompletionStage();
         if (needsCurrent) {
             answered =
                     answered.thenCompose(
-                            reply ->
+                            offsets ->
                                     catchUp()
                                             .thenApply(
-                                                    isCurrent ->
-                                                            isCurrent
-                                                                    ? reply
-                                                                    : Refusals.unreachable()));
+                                                    isCurrent -> {
+                                                        if (!isCurrent) {
+                                                            throw Refusals.noQuorum();
+                                                        }
+                                                        return offsets;
+                                                    }));
         }
-        return answered.thenApply(reply -> extentIn(reply, latest(StoredTopic.of(partition))));
+        return answered.thenApply(offsets -> extentIn(offsets, latest(topic)));
     }
 
-    private CompletionStage<Reply> askOffsets(TopicMetadata partition) {
-        var answered = new CompletableFuture<Reply>();
-        var question = new RecordCommand.Offsets(partition.name());
-        services.router()
-                .ask(
-                        new PinnedCommand(partition.id(), 0, question),
-                        false,
-                        request.connected(),
-                        answered::complete);
-        return answered;
+    private static Extent extentIn(OffsetRange offsets, TopicMetadata partition) {
+        long start = Math.max(offsets.start(), TopicOffsets.startOf(partition));
+        return new Extent(partition, start, Math.max(start, offsets.end()));
     }
 
-    private static Extent extentIn(Reply reply, TopicMetadata partition) {
-        if (reply instanceof Reply.Err refusal) {
-            throw new RefusedException(refusal);
-        }
-        var offsets = new JsonObject(((Reply.Json) reply).text());
-        long start = Math.max(offsets.getLong("start"), TopicOffsets.startOf(partition));
-        return new Extent(partition, start, Math.max(start, offsets.getLong("end")));
-    }
-
-    private <T> CompletionStage<T> briefly(Supplier<CompletionStage<T>> wait, T late) {
+    private <T> Future<T> briefly(Supplier<Future<T>> wait, String asked) {
+        Promise<T> first = Promise.promise();
+        Runnable giveUp =
+                () -> {
+                    hasTimedOut = true;
+                    first.tryFail(
+                            Reason.PEER_UNAVAILABLE.refusal(asked + " did not answer in time"));
+                };
         if (hasTimedOut) {
-            return CompletableFuture.completedStage(late);
+            giveUp.run();
+        } else {
+            Runnable cancel =
+                    services.scheduler()
+                            .scheduleTimeout(
+                                    services.options().rpcTimeoutMillis() / WAITS_PER_RPC, giveUp);
+            wait.get()
+                    .andThen(ended -> cancel.run())
+                    .onComplete(first::tryComplete, first::tryFail);
         }
-        var first = new CompletableFuture<T>();
-        Runnable cancel =
-                services.scheduler()
-                        .scheduleTimeout(
-                                services.options().rpcTimeoutMillis() / WAITS_PER_RPC,
-                                () -> {
-                                    hasTimedOut = true;
-                                    first.complete(late);
-                                });
-        var unused =
-                wait.get()
-                        .thenAccept(
-                                result -> {
-                                    cancel.run();
-                                    first.complete(result);
-                                });
-        return first;
+        return first.future();
     }
 
     private TopicMetadata latest(StoredTopic topic) {

@@ -216,7 +216,7 @@ final class Pipelines {
      */
     private CompletionStage<AppendResult> submit(TopicMetadata partition, AppendRequest append) {
         var settled = new CompletableFuture<AppendResult>();
-        services.router()
+        services.dataPlane()
                 .append(
                         partition.name(),
                         append.patient(),

@@ -1,7 +1,7 @@
 package io.walrus.node.kafka.data;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.append.AppendResult;
@@ -17,9 +17,6 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -309,27 +306,16 @@ final class Produce {
      */
     private CompletionStage<?> awaitOffset(
             StoredTopic topic, AppendResult.Stored stored, PartitionProduceResponse result) {
-        var answered = new CompletableFuture<Reply>();
-        var question =
-                new RecordCommand.OffsetOf(
-                        topic.name(), stored.segment().number(), stored.firstOffset());
-        services.router()
-                .ask(
-                        new PinnedCommand(topic.id(), 0, question),
-                        false,
-                        () -> true,
-                        answered::complete);
-        return answered.thenAccept(
-                reply -> {
-                    if (reply instanceof Reply.Json json) {
-                        result.setBaseOffset(new JsonObject(json.text()).getLong("offset"));
-                    } else {
-                        fail(
-                                result,
-                                Errors.REQUEST_TIMED_OUT,
-                                "the batch was stored, but its offset is not known yet");
-                    }
-                });
+        return services.dataPlane()
+                .offsetOf(
+                        topic, new CursorPosition(stored.segment().number(), stored.firstOffset()))
+                .map(result::setBaseOffset)
+                .otherwise(
+                        unknown ->
+                                result.setErrorCode(Errors.REQUEST_TIMED_OUT.code())
+                                        .setErrorMessage(
+                                                "the batch was stored, but its offset is not known yet"))
+                .toCompletionStage();
     }
 
     /** A leader with lower limits for other nodes may still take the batch from its producer. */

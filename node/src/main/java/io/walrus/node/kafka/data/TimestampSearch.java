@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.data;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -11,11 +12,9 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.NodeMemory;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordFormat;
-import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -62,21 +61,16 @@ final class TimestampSearch {
                         0,
                         timestampMillis
                                 - TopicSettings.timestampAfterMillisMax(partition.settings()));
-        var start = new CompletableFuture<Reply>();
-        services.router()
-                .ask(
-                        new PinnedCommand(
-                                partition.id(),
-                                0,
-                                new Command.PlaceAt(partition.name(), earliestAppend)),
-                        false,
-                        request.connected(),
-                        start::complete);
+        CompletionStage<CursorPosition> start =
+                services.dataPlane()
+                        .placeAt(StoredTopic.of(partition), earliestAppend)
+                        .recover(
+                                refused ->
+                                        Future.failedFuture(
+                                                Errors.NOT_LEADER_OR_FOLLOWER.exception()))
+                        .toCompletionStage();
         return start.thenCompose(
-                reply -> {
-                    if (!(reply instanceof Reply.Place place)) {
-                        throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
-                    }
+                place -> {
                     long from =
                             TopicOffsets.baseOf(partition, place.segment())
                                             .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception)

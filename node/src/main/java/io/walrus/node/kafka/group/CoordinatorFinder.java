@@ -9,9 +9,9 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Reply;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -98,17 +98,11 @@ final class CoordinatorFinder {
 
     /** Creates the offsets topic unless it exists. Never fails. */
     static CompletionStage<Reply> createTopic(KafkaServices services) {
-        return services.router()
-                .topics()
-                .create(
-                        OffsetsTopic.NAME,
-                        CommittedOffsets.PARTITIONS,
-                        0,
-                        Optional.empty(),
-                        Map.of())
-                .handle(
-                        (result, failure) ->
-                                failure == null ? result.reply() : Refusals.of(failure));
+        return services.dataPlane()
+                .create(new NewTopic(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS, 0))
+                .map(Reply.ok())
+                .otherwise(Refusals::of)
+                .toCompletionStage();
     }
 
     /** Clients retry without showing the message, so the operator has to find it in the log. */

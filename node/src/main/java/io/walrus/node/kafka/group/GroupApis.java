@@ -19,7 +19,7 @@ public final class GroupApis implements AutoCloseable {
                         services.topics(),
                         services.scheduler(),
                         services.plane().clock(),
-                        services.router().outcomes(),
+                        services.plane().failingRequests(),
                         services.groupThread(),
                         new Shard.Settings(
                                 Runtime.getRuntime().maxMemory() / 16,

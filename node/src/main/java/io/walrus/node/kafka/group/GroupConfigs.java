@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.group;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffsets;
@@ -8,8 +9,10 @@ import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Reply;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +22,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.config.ConfigDef;
@@ -50,18 +53,16 @@ public final class GroupConfigs {
     /** A config and its value for one group. */
     public record Value(ConfigDef.ConfigKey key, String value, boolean isSet) {}
 
+    /** Retries a call during a failover, and fails with Kafka's exception if it is refused. */
+    public interface Cluster {
+        <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt);
+    }
+
     private final KafkaServices services;
     private final KafkaRights rights;
-    private final BiFunction<TopicMetadata, Command.OnTopic, CompletionStage<Reply>> cluster;
+    private final Cluster cluster;
 
-    /**
-     * @param cluster sends a command to a partition and retries it during a failover. It returns
-     *     {@code NO_COMMAND} as a reply, and fails with Kafka's exception for any other error
-     */
-    public GroupConfigs(
-            KafkaServices services,
-            KafkaRights rights,
-            BiFunction<TopicMetadata, Command.OnTopic, CompletionStage<Reply>> cluster) {
+    public GroupConfigs(KafkaServices services, KafkaRights rights, Cluster cluster) {
         this.services = services;
         this.rights = rights;
         this.cluster = cluster;
@@ -191,17 +192,11 @@ public final class GroupConfigs {
     /** The result is empty if the coordinator runs 0.2.0, which knows no configs. */
     private CompletionStage<Optional<GroupSettings>> ask(
             TopicMetadata own, String group, List<StateRecord.Config> changes) {
-        return ask(own, GroupSettings.request(own.name(), group, changes))
-                .thenApply(reply -> reply.map(GroupSettings::of));
-    }
-
-    private CompletionStage<Optional<Reply.Json>> ask(TopicMetadata own, Command.OnTopic command) {
-        return cluster.apply(own, command)
-                .thenApply(
-                        reply ->
-                                reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND
-                                        ? Optional.empty()
-                                        : Optional.of((Reply.Json) reply));
+        return cluster.call(
+                plane ->
+                        plane.kafkaGroupConfigs(StoredTopic.of(own), group, changes)
+                                .map(Optional::of)
+                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, Optional.empty())));
     }
 
     /** Returns the ids of the groups that have configs, whatever the client's rights are. */
@@ -211,13 +206,15 @@ public final class GroupConfigs {
                         .boxed()
                         .flatMap(index -> CommittedOffsets.partition(view, index).stream())
                         .toList();
-        return Batches.map(partitions, own -> ask(own, GroupSettings.listRequest(own.name())))
-                .thenApply(
-                        replies ->
-                                replies.stream()
-                                        .flatMap(Optional::stream)
-                                        .flatMap(reply -> GroupSettings.groupsIn(reply).stream())
-                                        .toList());
+        return Batches.map(partitions, this::configuredIn)
+                .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+    }
+
+    private CompletionStage<List<String>> configuredIn(TopicMetadata own) {
+        return cluster.call(
+                plane ->
+                        plane.configuredKafkaGroups(StoredTopic.of(own))
+                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, List.of())));
     }
 
     /** Gives Kafka's coordinator the stored configs. Only the coordinator's thread may call. */

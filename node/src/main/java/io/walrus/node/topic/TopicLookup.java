@@ -1,6 +1,8 @@
-package io.walrus.node.routing;
+package io.walrus.node.topic;
 
 import io.walrus.metadata.MetadataService;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
@@ -19,10 +21,10 @@ import java.util.function.Consumer;
  * metadata thread. A node that cannot reach the metadata leader says so after the proposal
  * time-out.
  */
-final class TopicLookup {
+public final class TopicLookup {
 
     /** What is known about a topic. */
-    enum Answer {
+    public enum Answer {
         EXISTS,
         DOES_NOT_EXIST,
         NOBODY_KNOWS
@@ -41,11 +43,11 @@ final class TopicLookup {
     private final MetadataService metadata;
     private final Map<String, Question> questions = new ConcurrentHashMap<>();
 
-    TopicLookup(MetadataService metadata) {
+    public TopicLookup(MetadataService metadata) {
         this.metadata = metadata;
     }
 
-    void ask(String topic, Consumer<Answer> asker) {
+    public void ask(String topic, Consumer<Answer> asker) {
         while (!isKnown(topic) || questions.containsKey(topic)) {
             Question question = questions.computeIfAbsent(topic, name -> new Question());
             if (joined(question, asker)) {
@@ -93,11 +95,10 @@ final class TopicLookup {
     }
 
     /** The error for a topic that does not exist, or of which this node cannot tell. */
-    static Reply.Err refusal(Answer answer, String topic) {
+    public static RefusedException refusal(Answer answer, String topic) {
         return answer == Answer.DOES_NOT_EXIST
-                ? unknown(topic)
-                : new Reply.Err(
-                        ErrorCode.NO_LEADER,
+                ? new RefusedException(unknown(topic))
+                : Reason.NO_QUORUM.refusal(
                         "this node does not know topic "
                                 + topic
                                 + " and cannot reach the cluster to look it up; try again");

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -43,7 +44,10 @@ class TopicChangesTest {
 
     private List<Integer> leadersOf(int topics) {
         for (int i = 0; i < topics; i++) {
-            changes.register("topic-" + metadata.proposed().size(), replies::add);
+            changes.register("topic-" + metadata.proposed().size())
+                    .map(Reply.ok())
+                    .otherwise(Refusals::of)
+                    .onSuccess(replies::add);
         }
         return metadata.proposed().stream()
                 .map(command -> ((CreateTopic) command).placement().leader())

@@ -1,5 +1,6 @@
-package io.walrus.node.routing;
+package io.walrus.node.topic;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
@@ -9,17 +10,18 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.segment.NextLeader;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.upgrade.Upgrades;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -27,7 +29,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
@@ -35,12 +36,14 @@ import java.util.function.Supplier;
  * Creates, deletes and configures topics in the metadata of the cluster. Any thread; nothing
  * blocks.
  */
-final class TopicChanges {
+public final class TopicChanges {
 
     /** Less than a client waits for its reply. */
     private static final long ROLLOVER_MILLIS_MAX = 5_000;
 
     private static final long ROLLOVER_CHECK_MILLIS = 20;
+
+    static final String IF_UNKNOWN = "it is safe to repeat the request";
 
     private final MetadataService metadata;
     private final Supplier<Set<Integer>> liveNodes;
@@ -55,7 +58,7 @@ final class TopicChanges {
     /** The topics that REGISTER is creating through this node, which count towards the limit. */
     private final Set<String> registering = ConcurrentHashMap.newKeySet();
 
-    TopicChanges(
+    public TopicChanges(
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
             int topicsMax,
@@ -66,45 +69,36 @@ final class TopicChanges {
         this.liveNodes = liveNodes;
     }
 
-    Set<Integer> liveNodes() {
+    public Set<Integer> liveNodes() {
         return liveNodes.get();
     }
 
-    int topicsMax() {
+    public int topicsMax() {
         return topicsMax;
     }
 
-    TopicAdmin admin() {
-        return new TopicAdmin(metadata, liveNodes, this);
+    public TopicAdmin admin() {
+        return new TopicAdmin(metadata, this);
     }
 
     /**
      * Creates a topic; succeeds if it exists. A topic that this node still shows may just have been
      * deleted on another one, so the node first catches up with the metadata.
      */
-    void register(String topic, Consumer<Reply> answer) {
-        if (isKnown(topic)) {
-            metadata.catchUp().thenAccept(isUpToDate -> registerKnown(topic, isUpToDate, answer));
-        } else {
-            create(topic, answer);
-        }
-    }
-
-    private void registerKnown(String topic, boolean isUpToDate, Consumer<Reply> answer) {
-        if (!isUpToDate) {
-            answer.accept(Refusals.unreachable());
-        } else if (isKnown(topic)) {
-            answer.accept(Reply.ok());
-        } else {
-            create(topic, answer);
-        }
+    public Future<Void> register(String topic) {
+        return isKnown(topic)
+                ? Refusals.caughtUp(metadata)
+                        .compose(
+                                current ->
+                                        isKnown(topic) ? Future.succeededFuture() : create(topic))
+                : create(topic);
     }
 
     /**
      * The limit is checked against the metadata on this node, so topics that other nodes create at
      * the same moment may exceed it.
      */
-    Optional<Reply.Err> refusalToAdd(int partitions) {
+    Optional<RefusedException> refusalToAdd(int partitions) {
         ClusterMetadata view = metadata.view();
         int count = view.topics().size();
         if (partitions > topicsMax - count - registering.size()) {
@@ -117,27 +111,26 @@ final class TopicChanges {
                             : ", which leaves no room for %d partitions, as each counts as a topic"
                                     .formatted(partitions);
             return Optional.of(
-                    new Reply.Err(
+                    new RefusedException(
                             ErrorCode.AT_LIMIT,
                             "the cluster has %d topics and this node's limit is %d%s; delete some topics, or restart the node with a higher --topics-max"
                                     .formatted(count, topicsMax, counted)));
         }
         return liveNodes.get().isEmpty()
-                ? Optional.of(new Reply.Err(ErrorCode.NO_LEADER, "no node is live yet; try again"))
+                ? Optional.of(Reason.NO_LIVE_NODE.refusal("no node is live yet; try again"))
                 : Optional.empty();
     }
 
-    private void create(String topic, Consumer<Reply> answer) {
-        Optional<Reply.Err> refusal =
+    private Future<Void> create(String topic) {
+        Optional<RefusedException> refusal =
                 registering.contains(topic) ? Optional.empty() : refusalToAdd(1);
         if (refusal.isPresent()) {
-            answer.accept(refusal.get());
-            return;
+            return Future.failedFuture(refusal.get());
         }
         registering.add(topic);
-        proposeWithLeader(leader -> creation(topic, leader))
-                .whenComplete((outcome, failure) -> registering.remove(topic))
-                .thenAccept(outcome -> answer.accept(registered(topic, outcome)));
+        return Future.fromCompletionStage(proposeWithLeader(leader -> creation(topic, leader)))
+                .andThen(ended -> registering.remove(topic))
+                .compose(outcome -> registered(topic, outcome));
     }
 
     private MetadataCommand creation(String topic, int leader) {
@@ -188,68 +181,70 @@ final class TopicChanges {
         creations--;
     }
 
-    private Reply registered(String topic, Outcome outcome) {
-        String ifUnknown = "the topic may have been created, and it is safe to repeat the request";
+    private Future<Void> registered(String topic, Outcome outcome) {
+        String ifUnknown = "the topic may have been created, and " + IF_UNKNOWN;
         if (outcome.isApplied() || isKnown(topic)) {
-            return Reply.ok();
+            return Future.succeededFuture();
         }
-        return topic.length() > TopicName.LENGTH_MAX
-                ? Refusals.ofNewFeature(outcome, ifUnknown)
-                : Refusals.of(outcome, ifUnknown);
+        return Refusals.failed(
+                topic.length() > TopicName.LENGTH_MAX
+                        ? Refusals.ofNewFeature(outcome, ifUnknown)
+                        : Refusals.of(outcome, ifUnknown));
     }
 
     /** Deletes this topic, and not a later one of the same name. */
-    void delete(TopicMetadata topic, Consumer<Reply> answer) {
-        metadata.propose(new MetadataCommand.DeleteTopic(topic.name(), topic.id()))
-                .thenAccept(outcome -> answer.accept(deleted(topic, outcome)));
-    }
-
-    private Reply deleted(TopicMetadata topic, Outcome outcome) {
-        return outcome.isApplied() || !StoredTopic.of(topic).isIn(metadata.view())
-                ? Reply.ok()
-                : Refusals.of(
-                        outcome, "the topic may have been deleted; check with 'walrus topic list'");
+    public Future<Void> delete(TopicMetadata topic) {
+        return Refusals.applied(
+                        metadata.propose(new MetadataCommand.DeleteTopic(topic.name(), topic.id())),
+                        "the topic may have been deleted; check with 'walrus topic list'")
+                .recover(
+                        failure ->
+                                StoredTopic.of(topic).isIn(metadata.view())
+                                        ? Future.failedFuture(failure)
+                                        : Future.succeededFuture());
     }
 
     /** Sets the read rule of the shared cursor; takes effect when its owner sees the change. */
-    void setReads(TopicMetadata topic, Command.Reads reads, Consumer<Reply> answer) {
-        metadata.propose(
-                        new MetadataCommand.SetReads(
-                                topic.name(), topic.id(), ReadRule.of(reads.rule())))
-                .thenAccept(
-                        outcome ->
-                                answer.accept(
-                                        outcome.isApplied()
-                                                ? Reply.ok()
-                                                : Refusals.of(
-                                                        outcome,
-                                                        "it is safe to repeat the request")));
+    public Future<Void> setReads(TopicMetadata topic, ReadRule rule) {
+        return Refusals.applied(
+                metadata.propose(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)),
+                IF_UNKNOWN);
+    }
+
+    /** Sets how much of a topic is kept; without a rule, the cluster default applies. */
+    public Future<Void> setRetention(TopicMetadata topic, Optional<RetentionRule> rule) {
+        return Refusals.applied(
+                Upgrades.propose(
+                        metadata, new MetadataCommand.SetRetention(topic.name(), topic.id(), rule)),
+                IF_UNKNOWN);
+    }
+
+    /** The same for all topics that have no rule of their own. */
+    public Future<Void> setDefaultRetention(RetentionRule rule) {
+        return Refusals.applied(
+                Upgrades.propose(
+                        metadata, new MetadataCommand.SetRetention("", 0, Optional.of(rule))),
+                IF_UNKNOWN);
     }
 
     /** Sets how many replicas the topic's segments are to have. */
-    void setReplicas(TopicMetadata topic, Command.Replicas set, Consumer<Reply> answer) {
-        setReplicas(
-                new MetadataCommand.SetReplicas(topic.name(), topic.id(), set.replicas()), answer);
+    public Future<Void> setReplicas(TopicMetadata topic, int replicas) {
+        return setReplicas(new MetadataCommand.SetReplicas(topic.name(), topic.id(), replicas));
     }
 
     /** The same for all topics that have no number of their own. */
-    void setReplicas(Command.Factor set, Consumer<Reply> answer) {
-        setReplicas(new MetadataCommand.SetReplicas("", 0, set.replicas()), answer);
+    public Future<Void> setDefaultReplicas(int replicas) {
+        return setReplicas(new MetadataCommand.SetReplicas("", 0, replicas));
     }
 
-    private void setReplicas(MetadataCommand.SetReplicas set, Consumer<Reply> answer) {
-        Upgrades.propose(metadata, set)
-                .thenAccept(
-                        outcome -> {
-                            if (outcome.isApplied()) {
-                                rolloverCheck
-                                        .await(this::areAllReplicated, ROLLOVER_MILLIS_MAX)
-                                        .thenRun(() -> answer.accept(Reply.ok()));
-                            } else {
-                                answer.accept(
-                                        Refusals.of(outcome, "it is safe to repeat the request"));
-                            }
-                        });
+    private Future<Void> setReplicas(MetadataCommand.SetReplicas set) {
+        return Refusals.applied(Upgrades.propose(metadata, set), IF_UNKNOWN)
+                .compose(
+                        applied ->
+                                Future.fromCompletionStage(
+                                        rolloverCheck.await(
+                                                this::areAllReplicated, ROLLOVER_MILLIS_MAX)))
+                .mapEmpty();
     }
 
     /** Whether the leaders have rolled over, so that the client's next ack comes from two disks. */

@@ -1,0 +1,30 @@
+package io.walrus.node.plane;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Reply;
+import java.util.function.Function;
+
+/**
+ * Converts a value to and from its native reply. The constants are in {@link ReplyCodecs} and
+ * {@link KafkaGroupCodecs}.
+ *
+ * @param decoder never receives an error, and throws if a reply is malformed
+ */
+public record ReplyCodec<T>(Function<T, Reply> encoder, Function<Reply, T> decoder) {
+
+    /** Returns the codec of a value whose reply is a JSON object. */
+    public static <T> ReplyCodec<T> json(
+            Function<T, JsonObject> encoder, Function<JsonObject, T> decoder) {
+        return new ReplyCodec<>(
+                value -> new Reply.Json(encoder.apply(value).encode()),
+                reply -> decoder.apply(new JsonObject(((Reply.Json) reply).text())));
+    }
+
+    public Reply encode(T value) {
+        return encoder.apply(value);
+    }
+
+    public T decode(Reply reply) {
+        return decoder.apply(reply);
+    }
+}

@@ -1,0 +1,66 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.Reply;
+import java.util.function.Consumer;
+
+/**
+ * Receives the outcome of a routed request, once, on any thread. A connection wants a reply, so by
+ * default a value or a refusal is encoded. A caller in this node gets them {@linkplain #to as they
+ * are}.
+ */
+@FunctionalInterface
+public interface Answer extends Consumer<Reply> {
+
+    /** Receives a value that this node has produced. */
+    default <T> void complete(ReplyCodec<T> codec, T value) {
+        accept(Future.succeededFuture(value).map(codec::encode).otherwise(Refusals::of).result());
+    }
+
+    default void refuse(RefusedException refusal) {
+        accept(refusal.reply());
+    }
+
+    /** Receives the outcome of a future, without any retry. */
+    default <T> void completeWith(ReplyCodec<T> codec, Future<T> outcome) {
+        outcome.onComplete(
+                value -> complete(codec, value), failure -> refuse(Refusals.from(failure)));
+    }
+
+    static Answer of(Consumer<Reply> replies) {
+        return replies instanceof Answer answer ? answer : replies::accept;
+    }
+
+    /** Returns an answer that completes a promise, and decodes only what arrives as a reply. */
+    static <V> Answer to(Promise<V> promise, ReplyCodec<V> expected) {
+        return new Answer() {
+            @Override
+            public void accept(Reply reply) {
+                if (reply instanceof Reply.Err err) {
+                    refuse(new RefusedException(err));
+                } else {
+                    Future.succeededFuture(reply).map(expected::decode).onComplete(promise);
+                }
+            }
+
+            @Override
+            @SuppressWarnings("unchecked") // Equal codecs have the same type.
+            public <T> void complete(ReplyCodec<T> codec, T value) {
+                if (codec.equals(expected)) {
+                    promise.complete((V) value);
+                } else {
+                    accept(codec.encode(value));
+                }
+            }
+
+            @Override
+            public void refuse(RefusedException refusal) {
+                promise.fail(refusal);
+            }
+        };
+    }
+}

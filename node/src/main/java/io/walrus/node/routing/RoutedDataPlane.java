@@ -1,0 +1,203 @@
+package io.walrus.node.routing;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.append.AppendListener;
+import io.walrus.node.commit.GroupSettings;
+import io.walrus.node.commit.StateRecord;
+import io.walrus.node.group.GroupStatus;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.KafkaGroupCodecs;
+import io.walrus.node.plane.KafkaGroupList;
+import io.walrus.node.plane.KafkaGroupStatus;
+import io.walrus.node.plane.RecordPage;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.NewTopic;
+import io.walrus.node.topic.TopicAdmin;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Implements {@link DataPlane} with the {@link Router}. Each call names the command that is sent if
+ * another node has to answer, and the codec of that node's reply.
+ */
+final class RoutedDataPlane implements DataPlane {
+
+    private final Router router;
+    private final MetadataService metadata;
+    private final TopicAdmin topics;
+    private final PartitionTurns appendTurns = new PartitionTurns();
+
+    RoutedDataPlane(Router router, MetadataService metadata, TopicAdmin topics) {
+        this.router = router;
+        this.metadata = metadata;
+        this.topics = topics;
+    }
+
+    @Override
+    public void append(String partition, AppendRequest request, AppendListener listener) {
+        router.append(partition, request, listener);
+    }
+
+    /** A topic that was just deleted counts as one partition, whose requests the router refuses. */
+    @Override
+    public Future<Integer> partitionCount(String topic) {
+        Promise<Integer> count = Promise.promise();
+        router.whenKnown(
+                topic,
+                count::fail,
+                () -> {
+                    TopicMetadata known = metadata.view().topics().get(topic);
+                    count.complete(known == null ? 1 : known.partitions());
+                });
+        return count.future();
+    }
+
+    @Override
+    public int nextPartition(String topic, int partitions) {
+        return appendTurns.next(topic, partitions);
+    }
+
+    @Override
+    public Future<RecordPage> read(
+            StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted) {
+        var read =
+                new RecordCommand.Read(partition.name(), from.segment(), from.offset(), bytesMax);
+        return router.call(
+                        new PinnedCommand(partition.id(), 0, read), ReplyCodecs.VERBATIM, isWanted)
+                .map(
+                        reply ->
+                                reply instanceof Reply.Batch batch
+                                        ? new RecordPage(
+                                                batch.entries(),
+                                                new CursorPosition(
+                                                        batch.nextSegment(), batch.nextOffset()))
+                                        : new RecordPage(List.of(), from));
+    }
+
+    @Override
+    public Future<OffsetRange> offsets(StoredTopic partition) {
+        return call(partition, new RecordCommand.Offsets(partition.name()), ReplyCodecs.OFFSETS);
+    }
+
+    @Override
+    public Future<Long> offsetOf(StoredTopic partition, CursorPosition place) {
+        var offsetOf =
+                new RecordCommand.OffsetOf(partition.name(), place.segment(), place.offset());
+        return call(partition, offsetOf, ReplyCodecs.OFFSET);
+    }
+
+    @Override
+    public Future<CursorPosition> locate(StoredTopic partition, long topicOffset) {
+        var locate = new RecordCommand.Locate(partition.name(), topicOffset);
+        return call(partition, locate, ReplyCodecs.PLACE);
+    }
+
+    @Override
+    public Future<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
+        var placeAt = new Command.PlaceAt(partition.name(), epochMillis);
+        return call(partition, placeAt, ReplyCodecs.PLACE);
+    }
+
+    @Override
+    public Future<CursorPosition> sharedCursor(StoredTopic partition) {
+        return call(partition, new RecordCommand.SharedCursor(partition.name()), ReplyCodecs.PLACE);
+    }
+
+    @Override
+    public Future<Void> trim(StoredTopic partition, long topicOffset) {
+        var trim = new RecordCommand.Trim(partition.name(), topicOffset);
+        return call(partition, trim, ReplyCodecs.DONE);
+    }
+
+    @Override
+    public Future<Void> register(String topic) {
+        return router.call(new Command.Register(topic), ReplyCodecs.DONE);
+    }
+
+    @Override
+    public Future<Boolean> create(NewTopic topic) {
+        return topics.create(topic);
+    }
+
+    @Override
+    public Future<Void> grow(String topic, int count, List<Placement> assigned) {
+        return topics.grow(topic, count, assigned);
+    }
+
+    @Override
+    public Future<Void> delete(StoredTopic topic) {
+        return call(topic, new Command.Delete(topic.name()), ReplyCodecs.DONE);
+    }
+
+    @Override
+    public Future<List<String>> groups(StoredTopic partition) {
+        return call(partition, new GroupCommand.Names(partition.name()), ReplyCodecs.NAMES);
+    }
+
+    @Override
+    public Future<GroupStatus> group(StoredTopic partition, String group) {
+        return call(partition, new GroupCommand.State(partition.name(), group), ReplyCodecs.GROUP);
+    }
+
+    @Override
+    public Future<Map<String, Long>> commits(StoredTopic partition) {
+        return call(
+                partition, new RecordCommand.Commits(partition.name()), KafkaGroupCodecs.COMMITS);
+    }
+
+    /** The group id of the prefix selects the coordinator. */
+    @Override
+    public Future<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition) {
+        var commits = new RecordCommand.Commits(partition.name());
+        return router.call(
+                new PinnedCommand(partition.id(), offsetsPartition + 1L, commits),
+                KafkaGroupCodecs.COMMITS);
+    }
+
+    @Override
+    public Future<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
+        var list = new RecordCommand.KafkaGroups(offsetsPartition.name());
+        return call(offsetsPartition, list, KafkaGroupCodecs.LIST);
+    }
+
+    @Override
+    public Future<Optional<KafkaGroupStatus>> kafkaGroup(
+            StoredTopic offsetsPartition, String group) {
+        var describe = new RecordCommand.KafkaGroup(offsetsPartition.name(), group);
+        return call(offsetsPartition, describe, KafkaGroupCodecs.MEMBERS);
+    }
+
+    @Override
+    public Future<GroupSettings> kafkaGroupConfigs(
+            StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes) {
+        var configs = GroupSettings.request(offsetsPartition.name(), group, changes);
+        return call(offsetsPartition, configs, KafkaGroupCodecs.CONFIGS);
+    }
+
+    @Override
+    public Future<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
+        var list = GroupSettings.listRequest(offsetsPartition.name());
+        return call(offsetsPartition, list, KafkaGroupCodecs.CONFIGURED);
+    }
+
+    private <T> Future<T> call(
+            StoredTopic partition, Command.OnTopic command, ReplyCodec<T> codec) {
+        return router.call(new PinnedCommand(partition.id(), 0, command), codec);
+    }
+}
